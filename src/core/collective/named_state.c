@@ -4,11 +4,11 @@
  */
 #include "core/collective/named_state.h"
 
+#include "core/base/long_memory.h"
+
 #include <p2popt/option.h>
 #include <stdio.h>
 #include <string.h>
-
-enum { VECTOR_ALIGNMENT = 64 }; /* bytes */
 
 p2p_status
 p2pi_state_add(p2pi_states *list, const char *name, p2pi_state_kind kind, p2p_vec v, p2pi_state **out)
@@ -36,7 +36,7 @@ p2pi_state_array(p2pi_states *list, const char *name, p2pi_state_kind kind, p2p_
                  p2pi_state **out)
 {
     const size_t stride =
-        (shape.dim * p2p_dtype_size(shape.type) + VECTOR_ALIGNMENT - 1) / VECTOR_ALIGNMENT * VECTOR_ALIGNMENT;
+        (shape.dim * p2p_dtype_size(shape.type) + P2PI_MEMORY_ALIGN - 1) / P2PI_MEMORY_ALIGN * P2PI_MEMORY_ALIGN;
     const p2p_vec first = { p2pi_arena_array(list->arena, count, stride), shape.dim, shape.type };
 
     P2P_TRY(p2pi_state_add(list, name, kind, first, out));

@@ -6,6 +6,7 @@
 #include "core/collective/transfer.h"
 
 #include "core/base/assertion.h"
+#include "core/base/long_memory.h"
 #include "core/collective/gossip_kernels.h"
 #include "core/compress/compressor_traits.h"
 
@@ -13,8 +14,6 @@
 #include <math.h>
 #include <p2popt/internal/compressor_frames.h>
 #include <string.h>
-
-enum { VECTOR_ALIGNMENT = 64 }; /* bytes */
 
 static size_t
 bytes_of_reals(const p2pi_transfer *self)
@@ -83,7 +82,8 @@ p2pi_transfer_init(p2pi_transfer *self, p2pi_group *group, p2pi_arena *arena)
         return P2P_ENOMEM;
     if (!(self->flags & P2PI_DECODED))
         return P2P_OK;
-    *d = (p2pi_state){ .stride = (bytes_of_reals(self) + VECTOR_ALIGNMENT - 1) / VECTOR_ALIGNMENT * VECTOR_ALIGNMENT,
+    *d = (p2pi_state){ .stride =
+                           (bytes_of_reals(self) + P2PI_MEMORY_ALIGN - 1) / P2PI_MEMORY_ALIGN * P2PI_MEMORY_ALIGN,
                        .count = group->degree + 1 };
     d->first = (p2p_vec){ p2pi_arena_array(arena, d->count, d->stride), self->shape.dim, self->shape.type };
     return d->first.data != NULL ? P2P_OK : P2P_ENOMEM;

@@ -25,12 +25,11 @@ typedef struct {
 static p2p_status
 sdither_open(p2pi_quantiser *self)
 {
-    enum { DEFAULT_DITHER_BITS = 24 };
     const sdither_param *o = self->param;
     /* |x| <= ||x||, a wire format rounds step by less than a hundredth, and rounding goes up by less than 1. */
     double d = (double)self->shape.dim, largest = 1.01 * sqrt(d / o->nu) / 2 + 1;
 
-    if (o->round == ROUND_NEAR && (o->nu > 1 || self->dither != DEFAULT_DITHER_BITS))
+    if (o->round == ROUND_NEAR && (o->nu > 1 || self->dither != P2PI_DITHER_BITS))
         return p2p_fail(P2P_EINVAL,
                         "compressor \"sdither\": the option dither and values of nu above 1 require round=random");
     if (largest > most_steps)

@@ -159,7 +159,7 @@ p2pi_huffman_decoder_fill(p2pi_huffman_decoder *d, const uint8_t *length, size_t
         memcpy(d->table + (1u << (l - 1)), d->table, sizeof *d->table << (l - 1));
         for (size_t s = 0; s < alphabet; s++)
             if (length[s] == l)
-                d->table[reverse_bits(next[l]++, l)] = (uint16_t)(l << 10 | s);
+                d->table[reverse_bits(next[l]++, l)] = (uint16_t)(l << P2PI_HUFFMAN_SYMBOL_BITS | s);
     }
     return true;
 }
@@ -196,7 +196,7 @@ p2pi_huffman_read(const p2pi_huffman_decoder *d, p2pi_bit_reader *r, size_t n, u
         uint64_t word = p2pi_peek_bits(r);
 
         for (size_t j = i; j < end; j++) {
-            unsigned entry = d->table[word & mask], length = entry >> 10;
+            unsigned entry = d->table[word & mask], length = entry >> P2PI_HUFFMAN_SYMBOL_BITS;
 
             symbol[j] = entry & (P2PI_ALPHABET - 1);
             word >>= length;

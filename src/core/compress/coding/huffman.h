@@ -27,7 +27,9 @@ typedef struct {
 /** From lengths already in e->length. */
 void p2pi_huffman_encoder_fill(p2pi_huffman_encoder *e, size_t alphabet);
 
-/** Every word of `longest` bits leads to its symbol: table[word] = length << 10 | symbol. */
+enum { P2PI_HUFFMAN_SYMBOL_BITS = 10 };
+
+/** Every word of `longest` bits leads to its symbol: table[word] = length << P2PI_HUFFMAN_SYMBOL_BITS | symbol. */
 typedef struct {
     unsigned longest;
     uint16_t table[1 << P2PI_HUFFMAN_LONGEST];

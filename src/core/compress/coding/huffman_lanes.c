@@ -14,7 +14,6 @@
 #include <sys/param.h>
 
 enum { BITS = 11, LOOKS = P2PI_BITS_ONCE / BITS, SYMBOLS_MAX = 6, WORTH_A_TABLE = 1 << 13 };
-enum { LENGTH_SHIFT = 10 }; /* a table entry holds the code length above the symbol */
 
 /* Bits of a section are a multiple of UNIT, so that lanes start at a border if all codes are equally long. A lane may
  * read MARGIN bits after its section. A code has at least one bit, so both numbers also bound the symbols. */
@@ -40,7 +39,7 @@ typedef struct {
 INLINE void
 fill_with_code(uint64_t *group, unsigned w, unsigned entry, const uint64_t *shorter)
 {
-    const unsigned length = entry >> LENGTH_SHIFT;
+    const unsigned length = entry >> P2PI_HUFFMAN_SYMBOL_BITS;
     const uint64_t first = UINT64_C(1) << 56 | (entry & 0xFF) << 8 | length;
 
     for (uint32_t bits = 0, all = 1u << (w - length); bits < all; bits++) {
@@ -62,11 +61,11 @@ huffman_fill_groups(lane_source *s)
     size_t codes = 0;
 
     for (uint32_t bits = 0; bits < 1u << MIN(s->single->longest, BITS); bits++)
-        if (bits >> (table[bits] >> LENGTH_SHIFT) == 0)
+        if (bits >> (table[bits] >> P2PI_HUFFMAN_SYMBOL_BITS) == 0)
             code[codes++] = (uint16_t)bits;
     for (unsigned w = 1; w <= BITS; w++)
         for (size_t i = 0; i < codes; i++)
-            if (table[code[i]] >> LENGTH_SHIFT <= (int)w)
+            if (table[code[i]] >> P2PI_HUFFMAN_SYMBOL_BITS <= (int)w)
                 fill_with_code((w < BITS ? shorter + (1u << w) : s->group) + code[i], w, table[code[i]], shorter);
 }
 
@@ -86,7 +85,7 @@ read_one(const lane_source *s, lane l)
     const unsigned entry = s->single->table[peek(s, l.at) & ((1u << s->single->longest) - 1)];
 
     *l.to = (uint8_t)entry;
-    return (lane){ l.at + (entry >> LENGTH_SHIFT), l.to + 1 };
+    return (lane){ l.at + (entry >> P2PI_HUFFMAN_SYMBOL_BITS), l.to + 1 };
 }
 
 /* This rare case must not take registers from the lanes. */

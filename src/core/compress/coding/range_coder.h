@@ -14,6 +14,8 @@
 #include <stdint.h>
 
 enum { P2PI_RANGE_SHIFT = 12, P2PI_RANGE_TOTAL = 1 << P2PI_RANGE_SHIFT };
+/** The width of a frequency in a message. It needs the extra bit if one symbol has the whole total. */
+enum { P2PI_FREQUENCY_BITS = P2PI_RANGE_SHIFT + 1 };
 
 /** Counts to frequencies that add up to 4096 and are at least 1 where the count is not 0. Some count is not 0. */
 void p2pi_range_frequencies(const uint32_t *count, size_t alphabet, uint16_t *frequency);

@@ -129,13 +129,13 @@ read_huffman_words(const uint8_t **at, const uint8_t *end, size_t n, uint32_t *s
 static p2p_status
 read_range(const uint8_t **at, const uint8_t *end, size_t n, uint32_t *symbol)
 {
-    enum { FREQUENCY_BITS = 13, STATE_BYTES = 4, WORD_BYTES = 2 };
+    enum { STATE_BYTES = 4, WORD_BYTES = 2 };
     uint16_t frequency[P2PI_ALPHABET];
     size_t alphabet, sum = 0;
     const uint8_t *head;
     uint64_t words;
 
-    if (!read_table(at, end, FREQUENCY_BITS, frequency, &alphabet))
+    if (!read_table(at, end, P2PI_FREQUENCY_BITS, frequency, &alphabet))
         return refuse("the table of range coder frequencies is malformed");
     for (size_t s = 0; s < alphabet; s++)
         sum += frequency[s];

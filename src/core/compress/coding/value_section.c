@@ -224,7 +224,8 @@ range_size(const p2pi_symbol_counts *c, const uint32_t *symbol, uint16_t *freque
 
     p2pi_range_frequencies(c->count, alphabet, frequency);
     words = p2pi_range_encode(symbol, c->n, frequency, alphabet, NULL, &state);
-    return 8 * (p2pi_varint_bytes(alphabet) + (13 * alphabet + 7) / 8 + p2pi_varint_bytes(words) + 4 + 2 * words);
+    return 8 * (p2pi_varint_bytes(alphabet) + (P2PI_FREQUENCY_BITS * alphabet + 7) / 8 + p2pi_varint_bytes(words) +
+                4 + 2 * words);
 }
 
 /* Bits behind the mode byte. */
@@ -316,7 +317,7 @@ p2pi_value_bound(size_t n, uint32_t largest, p2pi_code code)
         break;
     /* A symbol costs at most 12 bits, and what is left in the state is less than a word. */
     case P2PI_CODE_RANGE:
-        bits = 16 * P2PI_VARINT_MAX + 13 * alphabet + 7 + 64 + n * (uint64_t)P2PI_RANGE_SHIFT;
+        bits = 16 * P2PI_VARINT_MAX + P2PI_FREQUENCY_BITS * alphabet + 7 + 64 + n * (uint64_t)P2PI_RANGE_SHIFT;
         break;
     case P2PI_CODE_TRIT:
     case P2PI_CODE_TRITZ:
@@ -383,7 +384,7 @@ write_range(uint8_t *at, const p2pi_symbol_counts *c, const uint32_t *symbol, co
     p2pi_bit_writer w = p2pi_bit_writer_of(p2pi_varint_write(at, alphabet));
 
     for (size_t s = 0; s < alphabet; s++)
-        p2pi_put_bits(&w, frequency[s], 13);
+        p2pi_put_bits(&w, frequency[s], P2PI_FREQUENCY_BITS);
     words = p2pi_range_encode(symbol, c->n, frequency, alphabet, NULL, &state);
     at = p2pi_varint_write(p2pi_bits_end(&w), words);
     for (unsigned i = 0; i < 4; i++)

@@ -30,10 +30,9 @@ p2pi_sparsifier_open(p2pi_pipeline_work *p, const p2pi_codec *c, const p2pi_choi
 static p2p_status
 check_options(const p2pi_quantiser *q)
 {
-    enum { DEFAULT_DITHER_BITS = 24 };
     const p2pi_code code = q->code;
 
-    if (q->dither != DEFAULT_DITHER_BITS && !(q->constants.traits & P2P_RANDOM))
+    if (q->dither != P2PI_DITHER_BITS && !(q->constants.traits & P2P_RANDOM))
         return p2p_fail(P2P_EINVAL, "compressor \"%s\": dither requires round=random", q->name);
     if ((code == P2PI_CODE_TRIT || code == P2PI_CODE_TRITZ) && q->largest > 2)
         return p2p_fail(P2P_EINVAL, "compressor \"%s\": code=%s supports symbols up to 2, not %u", q->name,
@@ -62,7 +61,7 @@ p2pi_quantiser_open(p2pi_pipeline_work *p, const p2pi_codec *c, const p2pi_choic
     q->arena = arena;
     q->env = &p->env;
     q->reach = 1;
-    q->dither = 24 - 8 * (unsigned)p2pi_choice_word(options, "dither");
+    q->dither = P2PI_DITHER_BITS - 8 * (unsigned)p2pi_choice_word(options, "dither");
     q->code = (p2pi_code)p2pi_choice_word(options, "code");
     q->real = p2pi_choice_real(options, c->shape.type);
     q->constants = P2PI_NO_CONSTANTS;

@@ -192,6 +192,7 @@ void p2pi_dequantise_codes(const p2pi_quantiser *self, const uint32_t *symbol, s
         "code", P2P_OPT_CHOICE, "auto", P2PI_CODE_WORDS, NULL, "lossless code of the symbols", offsetof(type, field) \
     }
 
+enum { P2PI_DITHER_BITS = 24 }; /* the first choice and the default of the option below */
 #define P2PI_OPTION_DITHER(type, field)                                                                              \
     {                                                                                                                \
         "dither", P2P_OPT_CHOICE, "24", "24|16|8", NULL, "number of random bits per dither value",                   \
