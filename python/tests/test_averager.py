@@ -184,6 +184,8 @@ def test_a_node_that_leaves_early_says_so(caplog):
 
 
 def test_a_mean_leaves_out_a_node_with_an_old_state():
+    """Node 0 is one step behind the others. Each result is a mean of ranks, and the ranks that it leaves out."""
+
     def node(swarm, rank):
         with p2popt.Averager(swarm, {"x": (1,)}, steps=min(rank, 1)) as averager:
             result = averager.mean(rank)

@@ -40,6 +40,7 @@ def three_epochs(swarm, rank, joins):
 
 
 def test_join_repeats_the_short_loader(caplog):
+    """Both nodes take 30 steps per epoch, so their slopes 1 and 3 have equal weight."""
     first, second = simulated(lambda swarm, rank: three_epochs(swarm, rank, True))
     assert first == second == (pytest.approx(2, abs=0.15), [5] * 3, {"round": 90, "epoch": 3})
     assert not caplog.messages

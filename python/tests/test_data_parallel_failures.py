@@ -217,6 +217,8 @@ def test_a_node_that_has_waited_for_minutes_names_the_late_node(uses_optimizer, 
 
 
 def test_the_mean_is_that_of_the_remaining_nodes():
+    """The gradient equals the input. Node 2 last sees (1 + 3 + 50) / 3, and the others end with (1 + 3) / 2."""
+
     def node(swarm, rank):
         model, sync = hooked(nn.Linear(1, 1, bias=False), swarm)
         for _ in range(40 if rank == 2 else 42):

@@ -39,6 +39,7 @@ def test_a_check_discards_a_point_without_a_gradient():
 
 @pytest.mark.parametrize("method", METHODS)
 def test_the_rate_of_waiting_times_has_no_gradient_at_its_bound(method):
+    """The mean gradient is 5000 - 1 / x, which is infinite at the bound 0."""
     x, verdict = solve(3, method, lambda i, x: 5000 * (0.8 + 0.2 * i) - 1 / x, [1], lower=0)
     assert verdict.outcome == "converged"
     assert_allclose(x, [1 / 5000], rtol=1e-6)
@@ -46,6 +47,8 @@ def test_the_rate_of_waiting_times_has_no_gradient_at_its_bound(method):
 
 @pytest.mark.parametrize("method", METHODS)
 def test_logarithmic_utilities_have_no_gradient_at_the_edge_of_the_simplex(method):
+    """On the simplex, the sum of w_i log x_i is largest where x is proportional to w = (1, 10, 100)."""
+
     def utility(i, x):
         return np.where(np.arange(3) == i, -(10.0**i) / x, 0)
 
@@ -56,6 +59,7 @@ def test_logarithmic_utilities_have_no_gradient_at_the_edge_of_the_simplex(metho
 
 @pytest.mark.parametrize("method", METHODS)
 def test_a_run_fails_if_no_step_back_helps(method):
+    """From a node's 60th call on, its gradient is NaN everywhere, so backtracking cannot find a valid point."""
     calls = []
 
     def broken(i, x):

@@ -31,6 +31,7 @@ def test_a_game_is_solved_in_other_units(make, size, force):
 
 @pytest.mark.parametrize("large", [1e4, 1e7])
 def test_a_large_dominated_payoff_does_no_harm(large):
+    """The last column is dominated. The rest is skew-symmetric, so both players use its null vector (3, 1, 2) / 6."""
     payoffs = np.array([[0, -2, 1, large], [2, 0, -3, 5], [-1, 3, 0, 5]])
     node, x = games.solve(games.zero_sum(games.deal(payoffs, 3)), rounds=4000, tolerance="auto")
     assert node.verdict.outcome == "converged"

@@ -23,6 +23,8 @@ def replica(swarm, seed=0, **arguments):
 
 @pytest.mark.parametrize("method, topology", [("sgd", "complete"), ("sgd", "star"), ("choco", "ring")])
 def test_nodes_have_different_amounts_of_data(method, topology):
+    """Nodes 1 to 3 take 17, 29 and 41 steps. A round has two steps, and the odd last step needs one more round."""
+
     def node(swarm):
         model, optimizer = replica(swarm, every=2)
         train(model, optimizer, swarm.rank, range(5 + 12 * swarm.rank))

@@ -6,6 +6,7 @@ import pytest
 
 
 def noisy(rank):
+    """Return a noisy gradient of |x - rank|^2 / 2. The optimum of four nodes is their mean rank, 1.5."""
     rng = np.random.default_rng(rank)
     return lambda x: x - rank + rng.uniform(-0.5, 0.5, x.shape)
 
@@ -86,6 +87,8 @@ def test_an_own_loop_resumes_and_ends_with_one_model():
 
 
 def test_a_mean_works_at_each_gradient():
+    """At its k-th gradient, from k = 0, a node contributes rank + k. The mean of the ranks is 2."""
+
     def application(swarm, rank):
         x, g, gradient, means = np.zeros(2), np.zeros(2), noisy(rank), []
         with p2popt.Node(swarm, x, g) as node:

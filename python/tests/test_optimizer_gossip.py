@@ -22,6 +22,7 @@ from p2popt.torch import DataParallel, Optimizer
 
 # The optimum of the sum is 7.5. The updates of Adam cancel near 0.
 OPTIMA, CURVATURES = [0, 0, 0, 10], [1, 1, 1, 9]
+OPTIMUM_OF_THREE = 9 * 10 / (1 + 1 + 9)  # the curvature-weighted mean without one of the first three sites
 
 
 def ring(nodes=4, **keys):
@@ -375,7 +376,7 @@ def test_the_others_go_on_learning_after_a_site_has_finished():
         optimizer.leave()
         return model[0].item(), optimizer.verdict.outcome, optimizer.verdict.missing
 
-    assert ring().run(node) == [(pytest.approx(90 / 11, abs=0.1), "partial", (0,))] * 4
+    assert ring().run(node) == [(pytest.approx(OPTIMUM_OF_THREE, abs=0.1), "partial", (0,))] * 4
 
 
 def test_a_site_that_finishes_in_the_second_half_is_missing(caplog):
@@ -471,7 +472,7 @@ def test_a_lost_site_makes_the_result_partial():
         return model[0].item(), optimizer.verdict.outcome, optimizer.verdict.missing
 
     (result,) = set(ring().run(node)) - {None}
-    assert result == (pytest.approx(90 / 11, abs=0.1), "partial", (1,))
+    assert result == (pytest.approx(OPTIMUM_OF_THREE, abs=0.1), "partial", (1,))
 
 
 def test_a_node_that_returns_gets_the_second_moments():

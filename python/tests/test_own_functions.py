@@ -72,6 +72,7 @@ def raising_function(error):
 
 @pytest.mark.parametrize("method", [f"cold:{GAINS}", f"py-cold:{GAINS}"])
 def test_a_compressor_has_the_iterates_of_the_built_in_one_and_its_own_bytes(method):
+    """Each of the 40 rounds sends 3 entries, with an 8-bit index and a 64-bit value."""
     mine, built_in = solve(method, compressor=TopK), solve(f"cold:{GAINS}", compressor="topk:k=3")
     np.testing.assert_allclose(mine.x, built_in.x, atol=1e-12)
     assert mine.bits == 40 * 3 * (8 + 64) != built_in.bits
@@ -177,6 +178,10 @@ def test_an_aggregator_runs_in_processes():
 
 
 def test_an_aggregator_gets_weights_its_last_result_and_only_finite_vectors():
+    """With f = 1, the first result is 0 + 1.5 + 100.
+
+    In the second call, the NaN vector is dropped and counts as the attacker, so f = 0 and the result is 101.5 + 3.
+    """
     aggregator(lambda self, vectors, inputs: inputs.previous + inputs.weights @ vectors + 100 * inputs.f)
     rule = p2popt.Aggregator("py-short", 3, 1)
     assert rule([[1], [2], [3]], weights=[0.5, 0.5, 0]) == [101.5]

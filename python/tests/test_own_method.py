@@ -253,6 +253,8 @@ def test_each_gradient_has_a_new_minibatch_unless_the_method_asks_for_another():
 
 
 def test_a_node_may_stay_silent():
+    """Only rounds 0 and 4 send a message, which has one byte of flags and 10 doubles."""
+
     def start(self, node):
         self.W = own.Gossip("reference", optional=True)
 

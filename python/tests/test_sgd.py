@@ -110,6 +110,7 @@ def minimize(labels, nodes, start=0, has_loss=True, **settings):
 
 @pytest.mark.filterwarnings("error")
 def test_the_verdict_reports_the_loss_of_a_user_problem():
+    """The loss is half the mean squared error, so noise of variance 1 leaves about 0.5."""
     result = minimize(SCORES + NOISE, 4, rounds=200)
     assert result.success and result.fun < 0.55 and not result.verdict.is_steep
     assert result.verdict.value == pytest.approx(result.fun)
@@ -185,6 +186,7 @@ def test_a_network_on_16_sorted_sites():
 
 
 def test_single_precision_learns_as_fast_as_double():
+    """The noise has variance 1, so the best mean squared error is about 1."""
     labels = 2.3 + SCORES + NOISE
     single, double = (fit(A, labels, "ridge", 12, rounds=100, dtype=dtype).x for dtype in ("f32", "f64"))
     assert max(np.mean((WITH_ONES @ x - labels) ** 2) for x in (single, double)) < 1.1
@@ -254,6 +256,11 @@ def test_a_built_in_model_is_compared_with_its_own_start(batch):
     ],
 )
 def test_the_prox_of_the_method_is_part_of_the_loss(start, method, has_risen):
+    """With L = 1, the step size 2.5 diverges, so the objective rises.
+
+    The other two runs start at the minimiser of the smooth loss. That loss rises, but its sum with the l1 penalty or
+    the indicator function of the box falls.
+    """
     losses, gradients = [lambda x: (x[0] - 1) ** 2 / 2] * 2, [lambda x: x - 1] * 2
     assert p2popt.minimize(losses, [start], jac=gradients, method=method, rounds=6).verdict.no_better == has_risen
 

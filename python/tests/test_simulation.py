@@ -31,6 +31,7 @@ def seconds_of(method, **links):
 
 @pytest.mark.parametrize("topology", ["star", "ring", "complete"])
 def test_slow_links_do_not_change_the_result(topology):
+    """Each of the 9 rounds moves x, from 0, a tenth of the way to the mean rank 1.5."""
     with p2popt.simulate(4, topology=topology, method="sgd", rounds=9, bandwidth="200kbit") as simulation:
         assert_allclose(simulation.run(descend), 1.5 * (1 - 0.9**9))
 
@@ -61,6 +62,7 @@ def test_a_fragment_travels_during_the_local_steps():
 
 
 def test_runs_repeat_with_means_pauses_and_nodes_that_leave():
+    """Node 2 sleeps 200 s in each of 4 rounds. The mean rank rises from 1 to 1.5 when node 0 leaves."""
     pytest.importorskip("pandas")
     simulation = p2popt.simulate(3, method="choco", latency=0.01)
 

@@ -36,6 +36,7 @@ def coefficients():
 
 
 def test_a_regression_network_learns_integer_labels():
+    """The noise alone gives an RMS error of about 3."""
     write(labels := np.round(110 + X @ [1, -1, 4] + 3 * NOISE))
     assert tool(f"{RUN} --problem mlp:hidden=8,loss=squares").returncode == 0
     predicted = np.array(tool("predict --model out t.csv").stdout.split()[1:], float)

@@ -52,6 +52,7 @@ def test_a_swarm_gets_the_same_matrix(graph, mixing, spec):
 
 
 def test_edges_can_change_with_the_round():
+    """Two rounds of pairwise averaging give each of the four nodes the exact mean."""
     topology = Topology("one-peer", 4)
     assert_allclose(topology.matrix(0) @ topology.matrix(1), 0.25)
 

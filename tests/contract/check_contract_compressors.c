@@ -1,6 +1,7 @@
 /*
- * What every compressor promises, over every registered one: bytes and bounds, decoding and its refusals, the same
- * bytes from the same seed, and the constants it declares. A new member gets these by being in the list.
+ * The contract of all compressors: messages stay within their size bound, malformed ones are rejected, equal seeds
+ * give equal bytes, and the declared error constants hold. A compressor is tested as soon as it is registered. The
+ * loop index _i selects a spec from compressor_specs.c.
  */
 #include "compressor_specs.h"
 #include "message_digests.h"
@@ -20,7 +21,7 @@ enum { DIMS = 5, MOST = 1000, CAP = 1 << 16, GUARD = 64 };
 
 static const p2p_env env = { .seed = 17, .node = 2, .round = 9, .slot = 1, .scale = 0.75 };
 
-/* As ck_ok and ck_assert_msg, but without a word to Check while all is well: these run millions of times. */
+/* Like ck_ok and ck_assert_msg, but Check does not record each success, which is too slow for millions of calls. */
 #define MUST_DO(call)                                                                                                \
     do {                                                                                                             \
         if ((call) != P2P_OK)                                                                                        \
@@ -111,7 +112,7 @@ open_point(size_t spec, size_t dim, p2p_dtype type)
     return p;
 }
 
-/* Encode x with exactly the buffer that the bound promises to be enough; the guard behind it must survive. */
+/* Encodes x into a buffer of exactly the declared bound, and checks that the guard bytes after it are intact. */
 static p2p_status
 encode(point *p)
 {
@@ -199,7 +200,7 @@ compare_axpy(size_t spec, size_t dim, p2p_dtype type)
             draw(kind, p.x.dim, p.x.type, 2);
             if (!encodes(&p, kind))
                 continue;
-            /* Two receivers: those with memory see each message once. */
+            /* Two receivers are needed, because a stateful one must see each message only once. */
             MUST_DO(p2p_compressor_decode(p.c, &env, buf, p.len, p.y));
             p2p_vec_copy(p.z, p2p_view_of(draw(HEAVY, p.x.dim, p.x.type, 3)));
             p2p_vec_copy(p.x, p2p_view_of(p.z));
@@ -301,7 +302,7 @@ START_TEST(nan_and_infinity_are_refused)
 }
 END_TEST
 
-/* Bytes that are no message: refused, with nothing written, or else a finite vector comes out. */
+/* Decoding arbitrary bytes must either fail without writing, or give a finite vector. */
 static void
 try_bytes(point *p, const uint8_t *bytes, size_t len)
 {
@@ -319,7 +320,10 @@ try_bytes(point *p, const uint8_t *bytes, size_t len)
     MUST(st == P2P_EPROTO && untouched, "%s: %s", p->spec, p2p_last_error());
 }
 
-/* Each byte: every value in short messages of the first shapes, else its bits; in long messages 50 of the bytes. */
+/*
+ * Corrupts one byte at a time. Short messages of short float vectors get every value, and the others each single-bit
+ * flip. In long messages, only about 50 evenly spaced bytes are changed.
+ */
 static void
 corrupt(point *p)
 {
@@ -392,8 +396,10 @@ START_TEST(no_entries_are_refused)
 }
 END_TEST
 
-/* Papers count codes in fixed widths; the wire adds flags, counts, heads of sections, and takes what is shorter,
- * unless the spec has chosen. */
+/*
+ * The nominal size is that of the fixed-width codes which papers assume. A real message may exceed it only by HEADS
+ * bytes of flags, counts and section headers, unless the spec forces a particular code.
+ */
 START_TEST(messages_are_no_longer_than_papers_count)
 {
     enum { HEADS = 32 };
@@ -416,7 +422,7 @@ square(double v)
     return v * v;
 }
 
-/* What the constants allow for x; infinite if they say nothing. */
+/* Returns the bound on the squared error at x that the declared constants imply, or infinity if there is none. */
 static double
 allowed_error(const point *p, double scale)
 {
@@ -481,7 +487,7 @@ measure_bias(size_t spec, int kind)
     enum { DIM = 8, DRAWS = 10000 };
     point p = open_point(spec, DIM, P2P_F64);
     double sum[DIM] = { 0 }, squares[DIM] = { 0 }, errors = 0, errors2 = 0;
-    /* A narrow wire format rounds: half a unit of it, relative. */
+    /* The relative rounding error of bfloat16 is up to 2^-8. */
     double rounding = strstr(p.spec, "vt=bf16") ? 0x1p-8 : 1e-9;
     p2p_env each = env;
 
@@ -549,7 +555,7 @@ START_TEST(linear_compressors_are)
 }
 END_TEST
 
-/* Whatever comes in through the wire is a real answer for every registered member, not only for those listed. */
+/* The other tests loop over the list of specs, so they would miss a compressor that is not in it. */
 START_TEST(every_registered_compressor_is_listed)
 {
     for (size_t i = 0; p2p_family_entry(P2P_FAMILY_COMPRESSOR, i) != NULL; i++) {
@@ -563,7 +569,9 @@ START_TEST(every_registered_compressor_is_listed)
 }
 END_TEST
 
-/* compressor_seeds writes them. */
+/*
+ * Each compressor needs a folder of seed inputs in the fuzzing corpus. tests/fuzz/compressor_seeds.c generates them.
+ */
 START_TEST(every_decoder_is_a_fuzz_target)
 {
     for (size_t i = 0; p2p_family_entry(P2P_FAMILY_COMPRESSOR, i) != NULL; i++) {

@@ -109,7 +109,9 @@ static const char *const combinations[] = {
 
 enum { COMBINATIONS = sizeof combinations / sizeof *combinations };
 
-/* A scheme around another is tried with a contractive operand, then with an unbiased one; of two, the second is that.
+/*
+ * A wrapper such as ef14(C) gets the contractive operand if it accepts it, and otherwise the unbiased one. A second
+ * operand is always the unbiased one.
  */
 static const char *const operands[] = { "topk:k=30%", "randk:k=30%" };
 

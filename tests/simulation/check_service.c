@@ -14,6 +14,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+enum { SITE_0 = 1, SITE_1 = 2, SITE_2 = 4, SITE_3 = 8 }; /* bit masks for sets of ranks */
 enum { ALL = (1 << SEATS) - 1, SOON = 120 /* seconds, well below the grace */ };
 
 static const char *const with_seats[] = { "seats", "5", NULL };
@@ -108,7 +109,7 @@ skip_to(size_t sender, uint32_t round)
  */
 START_TEST(parts_merge_although_they_are_a_month_apart)
 {
-    const unsigned young = _i == 0 ? 0x3 : 0xc;
+    const unsigned young = _i == 0 ? SITE_0 | SITE_1 : SITE_2 | SITE_3;
 
     found(4, with_seats);
     skip_to(3, 2600000);
@@ -136,7 +137,7 @@ START_TEST(a_start_waits_for_a_late_site_but_for_no_edge)
 
     ck_ok(service_kill(&sites, ALL, 0));
     p2pi_sim_set_fate(sites.network, lose_first_edge, NULL);
-    ck_ok(service_start(&sites, 0x7));
+    ck_ok(service_start(&sites, SITE_0 | SITE_1 | SITE_2));
     ck_ok(service_run(&sites, 60));
     ck_assert_uint_eq(sites.sites[0].models, models);
     start_all();
@@ -179,10 +180,10 @@ START_TEST(only_a_majority_replaces_the_model)
     ck_assert_uint_eq(sites.sites[1].models, models);
     ck_assert_double_ge(model_age(1), 199);
     if (_i == 0) {
-        ck_ok(service_start(&sites, 0x8));
+        ck_ok(service_start(&sites, SITE_3));
     } else {
         sites.allows_missing = true;
-        restart(0x6);
+        restart(SITE_1 | SITE_2);
     }
     ck_ok(service_reach_optimum(&sites, SOON));
     ck_ok(service_run(&sites, 2));
@@ -269,7 +270,7 @@ START_TEST(a_service_without_checks_keeps_no_state)
     prepare(3, keys[_i]);
     for (size_t row = 0; row < ROWS_MAX; row++)
         sites.sites[0].table.y[row] = sites.sites[1].table.y[row] = (double)(row % 2);
-    ck_ok(service_start(&sites, 0x3));
+    ck_ok(service_start(&sites, SITE_0 | SITE_1));
     ck_ok(service_run(&sites, 20));
     ck_assert_uint_gt(machine_of(0)->node.round, 0);
     ck_assert_int_ne(access(service_state_path(&sites, 0, path), F_OK), 0);
@@ -313,7 +314,7 @@ START_TEST(a_new_session_without_memory_ends_the_node)
         p2pi_machine_leave(machine, now);
         p2pi_machine_mean(machine, &(double){ 0 }, 1);
         p2pi_machine_verdict(machine);
-        restart(0x2);
+        restart(SITE_1);
     }
 }
 END_TEST
@@ -333,7 +334,7 @@ START_TEST(a_site_reads_300_tables)
         ck_ok(service_run(&sites, 1));
     }
     sites.sites[2].table.rows = 5;
-    restart(0x4);
+    restart(SITE_2);
     ck_ok(service_reach_optimum(&sites, SOON));
     check_rows(0, 2);
 }
@@ -366,7 +367,7 @@ START_TEST(a_successor_uses_the_rows_that_were_tested)
     table_draw(&sites.sites[1].table, &sites.random);
     ck_ok(try_table(1, &sites.sites[1].table));
     spoil_file(1, "junk");
-    restart(0x2);
+    restart(SITE_1);
     ck_ok(service_reach_optimum(&sites, SOON));
 }
 END_TEST
@@ -497,7 +498,7 @@ forge_edges(size_t sender)
             p2pi_edge_write(bytes, &(p2pi_edge){ .low = low, .high = 2, .version = UINT32_MAX, .up = 0, .left = 0 }));
 }
 
-/* Node 1 gets the most rows, and the last revision. */
+/* Sends a forged message about the columns, in which node 1 has the largest possible row count and revision. */
 static void
 forge_rows(size_t sender)
 {
@@ -544,7 +545,7 @@ START_TEST(a_removal_ends_the_harm)
     found(4, with_seats);
     lies[_i](3);
     ck_ok(service_run(&sites, 5));
-    service_split(&sites, 0x4);
+    service_split(&sites, SITE_2);
     ck_ok(service_remove(&sites, 3));
     ck_ok(service_run(&sites, 30));
     p2pi_sim_set_fate(sites.network, lose_cards, NULL);
@@ -604,7 +605,7 @@ START_TEST(a_removed_key_ends_the_harm_without_seats)
     forge_round(3);
     forge_precond(3);
     forge_model(3, 1e160);
-    ck_ok(service_kill(&sites, 0x8, 0));
+    ck_ok(service_kill(&sites, SITE_3, 0));
     p2pi_machine_client(machine_of(2)).changed(machine_of(2), 1, P2PI_LINK_REMOVED);
     ck_ok(service_reach_optimum(&sites, SOON));
     ck_assert_uint_lt(sites.sites[1].round, 10000);
@@ -624,6 +625,7 @@ START_TEST(the_last_member_makes_models)
 }
 END_TEST
 
+/* Node 0 removes the member in seat 2 from within its on_check callback. The two others restart once each. */
 START_TEST(a_callback_removes_a_member)
 {
     found(3, with_seats);
@@ -719,7 +721,7 @@ END_TEST
 START_TEST(a_site_of_another_founding_is_quarantined)
 {
     found(2, with_seats);
-    restart(0x2);
+    restart(SITE_1);
     machine_of(1)->service.state.agreed[0].values[P2PI_AGREED_L] += 1;
     ck_ok(service_run(&sites, 5));
     ck_assert_int_eq(machine_of(1)->node.edges[0].state, P2PI_QUARANTINED);
@@ -756,7 +758,7 @@ END_TEST
 /* The two sites restart in round 1, and meet the others before any edge has lost its grace. */
 START_TEST(parts_merge_within_the_grace)
 {
-    const unsigned young = _i == 0 ? 0x3 : 0xc;
+    const unsigned young = _i == 0 ? SITE_0 | SITE_1 : SITE_2 | SITE_3;
 
     found(4, with_seats);
     skip_to(3, 2600000);

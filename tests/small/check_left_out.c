@@ -51,6 +51,7 @@ START_TEST(a_node_fails_before_its_first_round)
 }
 END_TEST
 
+/* The files packed.csv.gz and arrays.npz begin with the magic numbers of gzip and ZIP. */
 START_TEST(only_plain_data_files_are_read)
 {
     p2p_data *data;

@@ -2,6 +2,7 @@
 # Nodes join a running swarm, and the swarm is a service.
 . "$SRCDIR/tests/lib/swarm_lib.sh"
 
+# seats FUNCTION [ARGUMENT]...: run a scenario of meeting/seats.py, which has its setup and assertions.
 seats() { python3 "$SRCDIR/tests/swarm/meeting/seats.py" "$@"; }
 
 check "a swarm grows from 3 to 12, loses a member, and follows a restart and a new table" seats growth

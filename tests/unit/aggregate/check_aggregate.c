@@ -23,6 +23,7 @@ view(const double *x, size_t dim)
 
 static const double one[] = { 1, 2 }, two[] = { 3, 6 };
 
+/* The first weight belongs to the node's own vector. The second call has neither that vector nor weights. */
 START_TEST(mean_moves_towards_the_neighbours)
 {
     const double weights[] = { 0.5, 0.25, 0.25 };
@@ -121,6 +122,10 @@ START_TEST(wrong_specs_are_refused_with_what_is_allowed)
 }
 END_TEST
 
+/*
+ * Minimum-diameter averaging tries every way to leave out f of the vectors, which include the node's own. C(20, 9) =
+ * 167960 is within the limit, and C(30, 12) is not.
+ */
 START_TEST(a_search_through_too_many_choices_is_refused)
 {
     p2p_aggregator *rule;

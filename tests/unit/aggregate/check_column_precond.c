@@ -128,6 +128,10 @@ END_TEST
 
 /* ---- the rule */
 
+/*
+ * The work, (C(nodes, f) + nodes) max(width, 100)^3, may be at most 400 * 256^3. Each row has the largest number of
+ * nodes within that budget. The width also has a limit of its own.
+ */
 START_TEST(the_number_of_sets_has_a_limit)
 {
     static const struct {

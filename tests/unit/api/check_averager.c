@@ -9,7 +9,8 @@
 #include <stdio.h>
 
 enum { NODES = 4, DIM = 96, BALLAST = 4096, STEPS = 60, CALM_STEPS = 3, NOBODY = NODES };
-enum { STEP_MESSAGES = 3 * (NODES - 1) }; /* of one node: two hops and the vote */
+enum { NODE_0 = 1, NODE_1 = 2, NODE_2 = 4, NODE_3 = 8, ALL_NODES = 15 }; /* bit masks for sets of ranks */
+enum { STEP_MESSAGES = 3 * (NODES - 1) };                                /* of one node: two hops and the vote */
 
 typedef struct {
     p2p_averager *averager;
@@ -317,7 +318,7 @@ START_TEST(one_crash_needs_no_copy_of_the_state)
     open_swarm((scene){ .outage = INFINITY, .cut_from = NOBODY });
     trainers[killed].countdown = _i / NODES;
     run();
-    expect_replicas(0xf & ~(1u << killed));
+    expect_replicas(ALL_NODES & ~(1u << killed));
     ck_assert_uint_eq(states_taken(), 0);
 }
 END_TEST
@@ -332,7 +333,7 @@ START_TEST(two_crashes_leave_equal_replicas)
         trainers[1].countdown = _i;
         trainers[3].countdown = second;
         run();
-        expect_replicas(0x5);
+        expect_replicas(NODE_0 | NODE_2);
         taken += states_taken();
     }
     ck_assert_uint_lt(taken, STEP_MESSAGES);
@@ -353,7 +354,7 @@ START_TEST(a_latecomer_gets_the_state)
         open_swarm(restarts[_i]);
         trainers[message % NODES].countdown = message;
         run();
-        expect_replicas(0xf);
+        expect_replicas(ALL_NODES);
         ck_assert_uint_ge(trainers[message % NODES].taken, 1);
     }
 }
@@ -364,7 +365,7 @@ START_TEST(a_node_that_comes_after_the_end_fails)
     open_swarm((scene){ .outage = 200, .cut_from = NOBODY });
     trainers[2].countdown = 0;
     run();
-    expect_replicas(0xb);
+    expect_replicas(NODE_0 | NODE_1 | NODE_3);
     ck_assert_int_eq(trainers[2].status, P2P_ETIMEDOUT);
 }
 END_TEST
@@ -374,7 +375,7 @@ START_TEST(one_end_of_a_cut_link_fails_with_its_name)
     open_swarm((scene){ .outage = INFINITY, .cut_from = 0 });
     trainers[2].countdown = _i;
     run();
-    expect_replicas(0xb);
+    expect_replicas(NODE_0 | NODE_1 | NODE_3);
     ck_assert_msg(strstr(trainers[2].error, "its link to node 0 is broken") != NULL, "%s", trainers[2].error);
 }
 END_TEST
@@ -384,7 +385,7 @@ START_TEST(all_nodes_continue_when_the_link_works_again)
     open_swarm((scene){ .outage = _i % 2 ? 0.005 : 25, .cut_from = 0 });
     trainers[2].countdown = _i / 2;
     run();
-    expect_replicas(0xf);
+    expect_replicas(ALL_NODES);
 }
 END_TEST
 
@@ -399,7 +400,7 @@ START_TEST(a_storm_ends_with_equal_replicas_or_an_error)
     run();
     for (size_t r = 0; r < NODES; r++)
         set |= (unsigned)(strstr(trainers[r].error, "does not have the model") == NULL) << r;
-    expect_replicas(set | 0x3);
+    expect_replicas(set | NODE_0 | NODE_1);
 }
 END_TEST
 
@@ -409,7 +410,7 @@ START_TEST(a_slow_gradient_is_awaited)
     open_swarm((scene){ .cut_from = NOBODY });
     trainers[_i].slow_gradient = 300;
     run();
-    expect_replicas(0xf);
+    expect_replicas(ALL_NODES);
     ck_assert_uint_eq(states_taken(), 0);
 }
 END_TEST

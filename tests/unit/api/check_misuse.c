@@ -240,6 +240,7 @@ START_TEST(results_are_truncated_to_the_callers_struct_size)
 }
 END_TEST
 
+/* A smaller `size` stands for a caller compiled before `compute` was added, so that member must be ignored. */
 START_TEST(simulated_links_are_checked_up_to_their_size)
 {
     p2p_sim_links links = { .size = sizeof links, .compute = NAN };

@@ -313,6 +313,10 @@ START_TEST(success_needs_a_verdict_and_enough_sites)
 }
 END_TEST
 
+/*
+ * The three losses are (x - c)^2 / 2 with c = 1, 2, 3. Their mean is (1 + 4 + 9) / 6 at the initial point 0, and (1
+ * + 0 + 1) / 6 at the optimum 2.
+ */
 START_TEST(the_last_check_has_the_loss_and_the_slope)
 {
     unsigned short seed[3] = { 1, 2, 3 };
@@ -482,6 +486,7 @@ observed_problem(observed_run *run, const char *settings)
                                .on_progress = observe };
 }
 
+/* The objective is the mean of (x - rank)^2. Its minimiser 1.5 is below the bound, so the solution is 2. */
 START_TEST(the_verdict_has_the_objective_and_the_work)
 {
     observed_run run = { 0 };
@@ -503,6 +508,7 @@ START_TEST(the_verdict_has_the_objective_and_the_work)
 }
 END_TEST
 
+/* The mean of (x - rank)^2 over the four nodes is x^2 - 3 x + 3.5. */
 START_TEST(the_objective_includes_the_regulariser_with_and_without_convergence)
 {
     observed_run run = { 0 };

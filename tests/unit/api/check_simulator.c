@@ -35,6 +35,9 @@ work(application *self)
     return 1;
 }
 
+/*
+ * With a latency of 2 s, 200 trips to the hub and back take 800 s. Up to 40 s are allowed for start-up and shutdown.
+ */
 START_TEST(a_round_of_a_star_takes_two_latencies)
 {
     size_t rank;

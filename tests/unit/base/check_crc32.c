@@ -2,12 +2,14 @@
 #include "core/base/crc32.h"
 #include "runner.h"
 
+/* Catalogues of CRC algorithms identify each variant by its checksum of "123456789". This is the CRC-32 of zlib. */
 START_TEST(has_the_check_value)
 {
     ck_assert_uint_eq(p2pi_crc32(0, "123456789", 9), 0xCBF43926);
 }
 END_TEST
 
+/* The reference is the bit-by-bit division by the reflected CRC-32 polynomial. The input bytes are arbitrary. */
 START_TEST(divides_any_length_in_any_two_pieces)
 {
     uint8_t bytes[64];

@@ -4,6 +4,10 @@
 
 #include <string.h>
 
+/*
+ * Control characters could manipulate a terminal, so each becomes "?". The inputs contain ESC (\033), DEL (\177) and
+ * the control sequence introducer U+009B (\302\233). The degree sign (\302\260) has the same first byte, but stays.
+ */
 START_TEST(controls_are_not_quoted)
 {
     ck_assert_int_eq(p2p_fail(P2P_EINVAL, "file:3: \"%s\": unknown", "\033[2Jé\n\177x"), P2P_EINVAL);

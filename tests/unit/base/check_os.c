@@ -120,6 +120,10 @@ is_locked_for_a_child(const char *folder, long first, long count)
     return status == 0;
 }
 
+/*
+ * Closing any descriptor of a file releases a traditional POSIX record lock. This lock, on bytes 10 to 14, must
+ * stay.
+ */
 START_TEST(a_lock_survives_other_descriptors_of_its_folder)
 {
     char folder[] = "/tmp/p2popt-lock-XXXXXX", other[] = "/tmp/p2popt-lock-XXXXXX";

@@ -56,6 +56,7 @@ kernel_count(void)
     return count;
 }
 
+/* Kernel 0 is the reference. The last two starts take the counter past 2^32, and a guard word detects overruns. */
 START_TEST(kernels_are_equal)
 {
     enum { BLOCKS = 300 };
@@ -107,6 +108,7 @@ START_TEST(pieces_equal_the_whole)
 }
 END_TEST
 
+/* A uniform number is the top 24 bits of a word divided by 2^24, and a float has 24 significant bits. */
 START_TEST(uniforms_are_exact_in_float)
 {
     enum { COUNT = 2001 };

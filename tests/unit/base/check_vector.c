@@ -87,6 +87,7 @@ START_TEST(reductions)
 }
 END_TEST
 
+/* mean[0] averages the non-negative entries, including 0, and mean[1] the magnitudes of the negative ones. */
 START_TEST(each_sign_has_its_mean)
 {
     static const double entries[] = { 3, -1, 0, -4, 6 };
@@ -268,6 +269,11 @@ START_TEST(operands_that_do_not_match_give_nan)
 }
 END_TEST
 
+/*
+ * `expected` has the new z for each p2p_formula, in the order of the enum, whose comments give the formulas. Only
+ * P2P_MAP_MOMENTS changes w, to b w + (1 - b) x^2 = 7.75. In the second call, x is too short and the other vectors
+ * are missing, which gives NaN unless the formula reads only z.
+ */
 START_TEST(formulas_have_their_values_and_need_their_operands)
 {
     static const double expected[] = { 0.5, 6.25, 2.5, 0.375, 1.5, 0.5, 0, -1, -1, 1, -2.25, -6, -2.0 / 3 };

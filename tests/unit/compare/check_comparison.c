@@ -55,6 +55,10 @@ normal(uint64_t *state)
 
 /* ---- statistics */
 
+/*
+ * The 2nd and 9th of ten sorted values enclose the median with probability 1 - 2 * 11 / 1024 = 98 %. The next
+ * narrower pair would cover less than 95 %. For three values, the interval is their range.
+ */
 START_TEST(the_interval_of_a_median_has_order_statistics)
 {
     const double values[] = { 7, INFINITY, 1, 4, 2, 9, 3, 8, 6, 5 };
@@ -199,7 +203,7 @@ tune(const char *text, scoring *score)
     return p2p_comparison_standing(comparison, 0);
 }
 
-/* x, and its best value */
+/* The score is least where the tuned parameter n[0] equals n[1]. Thus "{1} 20" starts at 1 and should find 20. */
 static void
 bowl(p2p_trial *trial, const double *n)
 {
@@ -231,6 +235,7 @@ START_TEST(all_get_the_budget_that_one_needs)
 }
 END_TEST
 
+/* The best value, 1e30, is so far from the first candidate that the search gives up before reaching it. */
 START_TEST(an_endless_slope_ends_at_the_edge)
 {
     const p2p_standing *s = tune("{1} 1e30", bowl);

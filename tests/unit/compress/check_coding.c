@@ -48,6 +48,7 @@ START_TEST(bit_widths_up_to_56)
 }
 END_TEST
 
+/* Bits are read from the least significant end. The unread bits of the last byte must be 0. */
 START_TEST(padding_and_missing_bits_are_seen)
 {
     const uint8_t dirty[] = { 0xFF }, clean[] = { 0x07 };
@@ -146,6 +147,7 @@ START_TEST(codes_beyond_their_limits_are_refused)
 }
 END_TEST
 
+/* A varint (LEB128) has 7 bits per byte, so it grows at 2^7 and 2^14. The top bit announces a further byte. */
 START_TEST(varints_are_shortest)
 {
     static const uint64_t values[] = { 0, 127, 128, 16383, 16384, UINT32_MAX };
@@ -171,6 +173,7 @@ START_TEST(varints_are_shortest)
 }
 END_TEST
 
+/* Nine bytes hold 63 bits, so the tenth may be at most 1. */
 START_TEST(a_varint_has_at_most_64_bits)
 {
     p2pi_writer w = p2pi_writer_of(bytes, P2PI_VARINT64_MAX);

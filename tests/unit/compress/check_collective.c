@@ -365,7 +365,7 @@ START_TEST(packed_fields_add)
 }
 END_TEST
 
-/* What no nodes can have sent: stage by stage, all ones. */
+/* In each stage, a buffer with all bits set is rejected, because no combination of valid messages produces it. */
 START_TEST(impossible_stages_are_refused)
 {
     p2p_shape shape = { D, P2P_F64, NODES };
@@ -380,7 +380,7 @@ START_TEST(impossible_stages_are_refused)
     ck_fails(p2pi_collective_finish(c, &env, (p2p_vec){ y[0], D, P2P_F64 }, (p2p_vec){ NULL, 0, P2P_F64 }),
              P2P_EINVAL, "finish before");
     for (size_t s = 0; s < count; s++) {
-        /* What fills its one bit is never too large. */
+        /* The exception is a stage of one-bit values, in which every pattern is valid. */
         int full = stages[s].largest == 1;
 
         ck_assert_uint_le(stages[s].bytes, sizeof buffers[0]);

@@ -251,6 +251,7 @@ START_TEST(ef21_refuses_to_overflow)
 }
 END_TEST
 
+/* Negative zero and a subnormal number count as zero. The only byte holds the flags, where 8 is P2PI_FLAG_ZERO. */
 START_TEST(zero_is_one_byte)
 {
     static const char *const specs[] = { "topk:k=3",      "randk:k=3",         "sign",       "qsgd",      "qinf",
@@ -287,7 +288,7 @@ START_TEST(fixed_layouts_have_no_zero_message)
 }
 END_TEST
 
-/* What rounds to zero is zero: the reals of a short format, a quantiser that rounds down. */
+/* A vector also counts as zero if a narrow number format or a quantiser rounds all of its entries to zero. */
 START_TEST(vectors_that_decode_to_zero_are_zero)
 {
     static const char *const specs[] = { "topk:k=3,vt=f16", "randk:k=3,vt=f16", "qsgd:levels=1,round=floor" };

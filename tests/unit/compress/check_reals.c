@@ -25,6 +25,11 @@ START_TEST(short_patterns_survive)
 }
 END_TEST
 
+/*
+ * Above 1, the spacing is 2^-10 in binary16 and 2^-7 in bfloat16, so odd multiples of 2^-11 and 2^-8 are ties. The
+ * largest binary16 number is 65504, and 65520 is halfway from there to 2^16. Its subnormals are multiples of 2^-24.
+ * The largest bfloat16 number is about 3.39e38.
+ */
 START_TEST(halves_round_to_even)
 {
     ck_assert(p2pi_real_near(P2PI_REAL_F16, 1 + 0x1p-11) == 1);
@@ -43,6 +48,7 @@ START_TEST(halves_round_to_even)
 }
 END_TEST
 
+/* The factor 1.37 is arbitrary. The largest binary16 number is 65504, so anything above it rounds up to infinity. */
 START_TEST(rounding_up_is_the_next_number)
 {
     p2pi_real format = formats[_i];

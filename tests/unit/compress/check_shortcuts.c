@@ -115,6 +115,7 @@ START_TEST(pickers_refuse_entries_that_are_not_finite)
 }
 END_TEST
 
+/* Every second entry is 0 in the first pass, and a multiple of the smallest subnormal number in the second. */
 START_TEST(pickers_take_denormals_for_zeros)
 {
     const p2p_vec x = normal_vector((p2p_dtype)(_i % 2));

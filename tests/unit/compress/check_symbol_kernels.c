@@ -84,6 +84,7 @@ START_TEST(exponents_go_up_where_the_fraction_is_above_the_dither)
 }
 END_TEST
 
+/* The formats are binary16, bfloat16 and FP8 E4M3: exponent bits, mantissa bits, bias and largest finite pattern. */
 START_TEST(small_floats_decode_to_their_values)
 {
     static const p2pi_small_float formats[] = { { 5, 10, 15, 0x7BFF }, { 8, 7, 127, 0x7F7F }, { 4, 3, 7, 0x7E } };
@@ -106,6 +107,7 @@ START_TEST(small_floats_decode_to_their_values)
 }
 END_TEST
 
+/* In binary16, 0x7BFF and 0xFBFF are the finite extremes, 0x7C00 is infinity and 0xFFFF is a NaN. */
 START_TEST(the_first_pattern_without_a_value_is_found)
 {
     const p2pi_small_float f = { .exponent_bits = 5, .mantissa_bits = 10, .bias = 15, .top = 0x7BFF };

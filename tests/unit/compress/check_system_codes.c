@@ -203,7 +203,7 @@ END_TEST
 
 /* ---- peeling */
 
-/* How many of eight random sets of entries can be read from so many cells for each. */
+/* Returns how many of eight random index sets the peeling decoder recovers, given this many cells per entry. */
 static unsigned
 readable_sets(double cells)
 {
@@ -229,6 +229,7 @@ readable_sets(double cells)
     return readable;
 }
 
+/* With three hash tables, peeling has a sharp threshold at about 1.22 cells per entry. */
 START_TEST(entries_are_read_back_above_the_threshold)
 {
     ck_assert_uint_eq(readable_sets(1.10), 0);

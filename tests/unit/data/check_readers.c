@@ -188,6 +188,7 @@ END_TEST
 
 /* ---- tables */
 
+/* All rows describe the same table. The bytes \357\273\277 are the byte order mark of UTF-8. */
 START_TEST(csv_as_people_write_it)
 {
     static const struct {
@@ -237,7 +238,7 @@ START_TEST(columns_that_are_not_there)
 }
 END_TEST
 
-/* What a node has is scaled by the rows of all. */
+/* A node's shard is scaled with the statistics of the whole table. */
 START_TEST(tables_are_scaled)
 {
     static const struct {

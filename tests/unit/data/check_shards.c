@@ -239,7 +239,10 @@ START_TEST(bad_rules_are_named)
 }
 END_TEST
 
-/* All rows, whatever the rank; nothing is known of the other nodes but what the rule says. */
+/*
+ * With the rule "own", a node keeps every row of its file, whatever its rank. The swarm's total number of rows is
+ * unknown (0) unless the rule states it, and the file must fit within the stated rows and features.
+ */
 START_TEST(own_files_are_not_dealt)
 {
     const p2p_shard plain = { .size = sizeof(p2p_shard), .nodes = 3, .rank = 2, .rule = "own" },

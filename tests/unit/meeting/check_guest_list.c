@@ -95,6 +95,10 @@ START_TEST(a_refused_guest_cannot_try_again)
 }
 END_TEST
 
+/*
+ * The numbers are times in seconds. Once guest a has been silent for more than P2PI_MEETING_SILENCE (8 s), its place
+ * gets a spare ticket. Whichever of the two tickets is presented first then withdraws the other.
+ */
 START_TEST(a_silent_guest_keeps_its_place_until_the_new_ticket_is_used)
 {
     const uint8_t *ticket = issue(0), *spare;
@@ -113,6 +117,7 @@ START_TEST(a_silent_guest_keeps_its_place_until_the_new_ticket_is_used)
 }
 END_TEST
 
+/* At 20 s, guest a counts as absent, so its endpoint may move to the place of the second ticket. */
 START_TEST(a_silent_guest_does_not_block_its_endpoint)
 {
     const uint8_t *first = issue(0), *second = issue(0);
@@ -124,6 +129,7 @@ START_TEST(a_silent_guest_does_not_block_its_endpoint)
 }
 END_TEST
 
+/* The tickets are issued at the wall-clock time 5000 and last 100 s. Restored at 5090, they have 10 s left. */
 START_TEST(a_restored_list_has_the_tickets_and_the_guests)
 {
     uint8_t first[P2PI_SECRET_BYTES], second[P2PI_SECRET_BYTES], *bytes;

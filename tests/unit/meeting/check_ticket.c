@@ -153,6 +153,7 @@ START_TEST(the_swarm_code_is_fixed)
 }
 END_TEST
 
+/* The 80 bits of a pair code are printed as 16 characters with 3 separators. */
 START_TEST(a_thief_has_another_pair_code)
 {
     const p2p_code code = p2pi_pair_code(KEY, KEY, example.secret);

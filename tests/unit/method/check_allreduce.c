@@ -57,7 +57,7 @@ START_TEST(replicas_are_equal)
 }
 END_TEST
 
-/* With nothing lost it is gradient descent. */
+/* Without compression, the all-reduce gives the exact mean gradient. */
 START_TEST(identity_is_gradient_descent)
 {
     static const char *const topologies[] = { "ring", "star", "complete" };
@@ -185,7 +185,7 @@ START_TEST(a_star_goes_on_without_a_worker)
 }
 END_TEST
 
-/* Also one that keeps state, one whose leader is the lost node's turn, and one of integers. */
+/* powersgd keeps state, clt has a rotating leader that is sometimes the lost node, and maxnorm sums integers. */
 START_TEST(compressors_go_on_without_a_worker)
 {
     static const char *const specs[] = { "powersgd:rank=1,rows=4", "clt:k=4", "maxnorm" };

@@ -74,6 +74,7 @@ START_TEST(blocks_divide_the_nodes)
 }
 END_TEST
 
+/* By default, the cohort is the whole swarm, so the bits of all eight nodes are set in the mask of senders. */
 START_TEST(without_a_part_all_speak)
 {
     uint64_t bits[NODES] = { 0 };

@@ -138,6 +138,10 @@ START_TEST(dore_has_the_constants_of_its_paper_if_they_are_stable)
 }
 END_TEST
 
+/*
+ * Keeping 4 of 20 entries gives the variance omega = 20 / 4 - 1 = 4. For MCM, alpha = 1 / (2 (1 + omega)). MARINA's
+ * non-convex step size is 1 / (L (1 + sqrt((1 - p) omega / (p N)))), with p = 1 / (1 + omega).
+ */
 START_TEST(mcm_and_marina_have_the_constants_of_their_papers)
 {
     run("mcm", "randk:k=4", 0);

@@ -50,7 +50,7 @@ START_TEST(rounds_and_bits_are_those_of_the_spec)
 }
 END_TEST
 
-/* Whatever the steps are, the optimum stays where it is: duals in units of the step change with it. */
+/* A changing step size must not move the fixed point, so duals that are stored in units of it must be rescaled. */
 START_TEST(steps_that_shrink_keep_the_optimum)
 {
     static const char *const rows[][2] = {

@@ -136,6 +136,11 @@ set_lengths(void)
     }
 }
 
+/*
+ * The honest votes are 1 to 5. The result is the geometric mean without the two smallest and two largest of all
+ * seven, so two high forged votes leave 3, 4, 5 and two low ones leave 1, 2, 3. Equivocators send high votes to even
+ * ranks.
+ */
 START_TEST(attackers_cannot_push_the_length_outside_the_honest_range)
 {
     start_attacked(methods[_i % 2], attacks[_i / 2]);

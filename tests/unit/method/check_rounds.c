@@ -155,6 +155,7 @@ START_TEST(push_finds_the_optimum_of_an_uneven_graph)
 }
 END_TEST
 
+/* The step size is negligible, so the nodes only mix their values 0 to 7, whose mean is 3.5. */
 START_TEST(one_peer_averages_eight_nodes_in_three_rounds)
 {
     double before, spread = 0;

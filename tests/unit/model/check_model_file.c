@@ -137,6 +137,7 @@ read_members(p2p_model **out, const char *members)
     return p2p_model_read(out, "m.json");
 }
 
+/* The scores are 0.25 + 0.5 a - 1.5 b, with the intercept of read_members. Each row has two class probabilities. */
 START_TEST(rows_in_memory_need_no_labels)
 {
     const double a[] = { 1, 2, 2, 0 };

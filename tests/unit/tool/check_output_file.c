@@ -71,7 +71,7 @@ START_TEST(a_full_disk_is_told)
 }
 END_TEST
 
-/* By the end errno is of something else. */
+/* When the file is closed, errno no longer holds the error of the failed write. */
 START_TEST(a_disk_that_was_full_before_is_told)
 {
     output_file f;

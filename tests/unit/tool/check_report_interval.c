@@ -14,6 +14,7 @@ START_TEST(reports_are_fewer_where_each_takes_long)
 }
 END_TEST
 
+/* Above 10000 entries, the interval is at least 10 rounds, or a tenth of the run if that is less. */
 START_TEST(a_long_iterate_has_few_reports)
 {
     ck_assert_uint_eq(report_interval(1000, 1, 10000, 0), 1);

@@ -92,7 +92,7 @@ START_TEST(records_arrive_in_order)
 }
 END_TEST
 
-/* Whatever the pieces in which bytes come. */
+/* A pipe is a byte stream, so a read may end anywhere within a record. */
 START_TEST(records_may_come_byte_by_byte)
 {
     unsigned char bytes[4096];

@@ -292,6 +292,7 @@ START_TEST(weights_are_used_only_on_request)
 }
 END_TEST
 
+/* The file's weights are invalid. The rule gives each edge of the path 1 / (1 + maximum degree). */
 START_TEST(a_rule_replaces_weights_before_they_are_checked)
 {
     p2p_topology *t;

@@ -184,6 +184,7 @@ START_TEST(generators_merge_without_a_word)
 }
 END_TEST
 
+/* Without given weights, an edge gets the Metropolis weight 1 / (1 + the larger degree). Each row of W sums to 1. */
 START_TEST(edges_make_a_topology)
 {
     const uint32_t ends[] = { 2, 0, 1, 2, 0, 2 }, loop[] = { 0, 1, 1, 1 }, far[] = { 0, 2 };

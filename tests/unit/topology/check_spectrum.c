@@ -106,6 +106,7 @@ START_TEST(regular_graphs_have_their_closed_forms)
 }
 END_TEST
 
+/* The barbell consists of two cliques of 6 nodes, with 15 edges each, and one edge between them. */
 START_TEST(lambdas_are_one_less)
 {
     p2p_topology_figures f = measure("barbell", NULL, 12);

@@ -83,7 +83,26 @@ END_TEST
 
 #define BYTES(text) text, sizeof text - 1
 
-/* The password is the example of RFC 7617. The byte ! belongs to the partner. */
+/* The parts of a SOCKS5 dialogue. A name or password is preceded by its length. */
+#define OFFER_NO_LOGIN "\5\1\0"
+#define OFFER_OPTIONAL_LOGIN "\5\2\0\2"
+#define CHOOSE_NO_LOGIN "\5\0"
+#define CHOOSE_LOGIN "\5\2"
+#define LOGIN "\1"
+#define LOGIN_OK "\1\0"
+#define CONNECT_TO "\5\1\0"
+#define CONNECTED_FROM "\5\0\0"
+#define IPV4 "\1"
+#define HOST "\3"
+#define IPV6 "\4"
+#define PORT_0 "\0\0"
+#define PORT_443 "\1\273"
+
+/*
+ * `request` is everything that the client must send, and `reply` everything that it receives. The final "!" comes
+ * from the peer behind the proxy, and must remain unread. The HTTP password is the example of RFC 7617. SOCKS5 is
+ * defined in RFC 1928 and RFC 1929.
+ */
 static const struct {
     const char *url, *to, *reply;
     size_t reply_len;
@@ -93,9 +112,10 @@ static const struct {
     { "http://Aladdin:open%20sesame@gate", "[::2]:443", BYTES("HTTP/1.0 200 OK\r\nVia: gate\r\n\r\n!"),
       BYTES("CONNECT [::2]:443 HTTP/1.1\r\nHost: [::2]:443\r\n"
             "Proxy-Authorization: Basic QWxhZGRpbjpvcGVuIHNlc2FtZQ==\r\n\r\n") },
-    { "socks5://gate", "10.0.0.1:443", BYTES("\5\0\5\0\0\3\2hi\0\0!"), BYTES("\5\1\0\5\1\0\1\12\0\0\1\1\273") },
-    { "socks5://u:p@gate", "host:443", BYTES("\5\2\1\0\5\0\0\4sixteen bytes...\0\0!"),
-      BYTES("\5\2\0\2\1\1u\1p\5\1\0\3\4host\1\273") },
+    { "socks5://gate", "10.0.0.1:443", BYTES(CHOOSE_NO_LOGIN CONNECTED_FROM HOST "\2hi" PORT_0 "!"),
+      BYTES(OFFER_NO_LOGIN CONNECT_TO IPV4 "\12\0\0\1" PORT_443) },
+    { "socks5://u:p@gate", "host:443", BYTES(CHOOSE_LOGIN LOGIN_OK CONNECTED_FROM IPV6 "sixteen bytes..." PORT_0 "!"),
+      BYTES(OFFER_OPTIONAL_LOGIN LOGIN "\1u\1p" CONNECT_TO HOST "\4host" PORT_443) },
 };
 
 START_TEST(a_dialogue_leaves_the_bytes_of_the_partner)

@@ -115,6 +115,7 @@ run(void)
             record("%g: %u wakes by %d; ", p2pi_sim_now(sim), node, what);
 }
 
+/* Node 0 sends to both neighbours, then node 1 to node 0. The trace reads "TIME: RECEIVER got PACKET of SENDER". */
 START_TEST(an_ideal_network_keeps_order)
 {
     begin(0, 0);
@@ -200,6 +201,7 @@ START_TEST(replies_go_back)
 }
 END_TEST
 
+/* In "0 sees 1 down", 1 is an index into the node's row of `peers`. It means node 2 for both observers. */
 START_TEST(nodes_come_and_go)
 {
     begin(1, 0);

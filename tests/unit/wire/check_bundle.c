@@ -22,6 +22,7 @@ join(uint8_t out[P2PI_BUNDLE_MAX], size_t count)
     return bundle.len;
 }
 
+/* Appending a message gives the previous one a prefix: a marker byte, and its length in 1 byte, or 2 from 128 on. */
 START_TEST(messages_read_back_in_order)
 {
     static const size_t expected[] = { 0, 6, 6 + 2 + 127, 135 + 2 + 128, 265 + 3 + 1, 269 + 2 + 2000 };

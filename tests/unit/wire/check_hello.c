@@ -17,7 +17,7 @@ fill(p2pi_hello *h, const char *compressor, const char *dim)
 
 static const char *const no_names[] = { "", "" };
 
-/* As they are: closed, or what a stranger sends. */
+/* Compares two hellos without closing them, so that a test can pass malformed bytes. */
 static p2p_status
 compare_bytes(const p2pi_hello *a, const char *const *names, const p2pi_hello *b)
 {
@@ -70,6 +70,10 @@ START_TEST(the_first_difference_is_named)
 }
 END_TEST
 
+/*
+ * Only the first field has the same format in all releases. The rest of this hello is malformed: its first byte
+ * announces 200 fields, but only three stray bytes follow the release.
+ */
 START_TEST(another_release_is_named_whatever_follows)
 {
     p2pi_hello ours = { .len = 0 }, theirs = { .len = 0 };
@@ -157,6 +161,7 @@ START_TEST(many_columns_share_the_last_hash)
 }
 END_TEST
 
+/* The fields are followed by a little-endian column count of 2 bytes, and a hash of 4 bytes per column. */
 START_TEST(too_many_columns_are_refused)
 {
     p2pi_hello a, b;
@@ -203,6 +208,7 @@ START_TEST(every_changed_byte_is_noticed)
 }
 END_TEST
 
+/* The escape sequence would clear the terminal if an error message quoted it. */
 START_TEST(unprintable_values_are_refused)
 {
     p2pi_hello a, b;
