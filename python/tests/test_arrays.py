@@ -16,6 +16,7 @@ def test_topk_accepts_any_layout(x):
 
 
 def test_another_compressor_decodes_the_message():
+    """Keeping a random tenth is unbiased if it is scaled by 10, which gives the variance omega = 10 - 1."""
     sender, receiver = (p2popt.Compressor("randk:k=10%", X.size, X.dtype, seed=5) for _ in range(2))
     message, total = sender.compress(X, round=3), np.ones_like(X)
     y = receiver.decompress(message, round=3).reshape(X.shape)

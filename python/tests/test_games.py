@@ -71,6 +71,8 @@ def test_a_run_without_checks_keeps_one_step_size():
 
 
 def test_a_service_keeps_its_digits_and_follows_a_change():
+    """After round 2500, the mean operator is (x[0] - x[1] + 0.5, x[0] - 50)."""
+
     def work(swarm, rank):
         x, g = np.zeros(2), np.zeros(2)
         with p2popt.Node(swarm, x, g, game=True, lower=0) as node:

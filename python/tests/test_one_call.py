@@ -188,6 +188,7 @@ def test_nodes_in_c_with_different_dimensions_refuse_each_other(tmp_path):
 
 
 def test_a_gradient_that_fails_in_c_leaves_the_other_nodes_without_a_success(tmp_path):
+    """Node 0 raises a KeyError in its 21st gradient. The others find the mean of their own ranks."""
     calls = itertools.count()
 
     def gradient(rank, x):

@@ -291,6 +291,8 @@ def test_the_training_goes_on_after_a_parameter_is_unfrozen():
 
 
 def test_unfreezing_with_a_far_lower_rate_keeps_the_duals_small():
+    """The limit is twice the largest initial gradient, which is 9 * 10 at the last site."""
+
     def node(swarm, rank):
         model, largest = point(1, 1), 0
         inner = Adam(model, 0.1)

@@ -114,6 +114,8 @@ def test_a_method_that_ignores_the_learning_rate_says_so(method, caplog):
 
 @pytest.mark.parametrize("tolerate", [0, 1])
 def test_a_mean_names_the_nodes_that_it_leaves_out(tolerate, caplog):
+    """The nodes average their ranks. Node 4 leaves after two steps, and node 3 skips the fifth mean."""
+
     def node(swarm, rank):
         model, means = network(norm=nn.BatchNorm1d), []
         optimizer = Optimizer(torch.optim.SGD(model.parameters(), lr=0.1), model, swarm, every=1)

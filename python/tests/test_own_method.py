@@ -123,6 +123,8 @@ def test_processes_and_the_simulator_have_the_result_of_the_built_in_method():
 
 
 def test_two_vectors_travel_together():
+    """With a latency of 1 s, 300 rounds of gradient tracking would take 600 s if each vector needed its own hop."""
+
     def start(self, node):
         self.X, self.Y = own.Gossip(), own.Gossip()
         self.y, self.g = np.zeros(node.dim), np.zeros(node.dim)
@@ -231,6 +233,8 @@ def test_a_checkpoint_has_the_whole_state():
 
 
 def test_random_numbers_follow_the_seed():
+    """In two rounds, two nodes draw 8 private numbers, and 2 that they share."""
+
     async def draw(self, node):
         drawn[node.rank, node.round] = node.random.normal(), node.random.normal(), node.random.shared.uniform()
 

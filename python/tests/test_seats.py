@@ -134,6 +134,8 @@ def test_a_dead_sensor_leaves_the_average(rounds):
 
 
 def test_a_service_follows_an_objective_that_changes_in_each_round():
+    """In round 500, the optimum is the mean rank 1.5 plus 500 / 100."""
+
     def sensor(swarm, rank):
         x, g = np.zeros(1), np.zeros(1)
         with p2popt.Node(swarm, x, g, smoothness=1, convexity=1) as node:

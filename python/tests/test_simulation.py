@@ -243,6 +243,7 @@ def test_nodes_with_different_formats_do_not_connect():
     "topology, method", [("complete", "sgd"), ("star", "sgd"), ("ring", "sgd"), ("ring", "choco")]
 )
 def test_parameters_are_unfrozen(topology, method, latency):
+    """The mean gradient is the mean rank, 2. The first parameter takes three steps, and the second all six."""
     torch = pytest.importorskip("torch")
     from p2popt.torch import Optimizer
 

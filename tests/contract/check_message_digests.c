@@ -50,7 +50,7 @@ add(uint64_t hash, const uint8_t *bytes, size_t len)
     return hash;
 }
 
-/* Of its messages in the first rounds, for both element types. */
+/* Returns a hash of the compressor's messages in the first rounds, for both element types. */
 static uint64_t
 digest_of(const char *spec)
 {

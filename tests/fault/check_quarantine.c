@@ -114,7 +114,10 @@ START_TEST(an_open_swarm_quarantines_an_attacker)
 }
 END_TEST
 
-/* They connect first, begin a greeting, and never end it. */
+/*
+ * Strangers connect before the nodes do, and send only the signature and major version of a ZeroMQ (ZMTP 3)
+ * greeting.
+ */
 START_TEST(silent_strangers_delay_no_node)
 {
     static const uint8_t greeting[] = { 0xff, 0, 0, 0, 0, 0, 0, 0, 1, 0x7f, 3 };

@@ -149,7 +149,7 @@ count_entries(const char *folder)
     return count;
 }
 
-/* What a process holds and must give back: descriptors and threads. */
+/* Counts the open descriptors and the threads of this process, to detect leaks. */
 static int
 count_holdings(void)
 {

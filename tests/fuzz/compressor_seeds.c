@@ -59,7 +59,7 @@ write_frame(p2p_compressor *c, p2p_view x, uint8_t *bytes)
     return len;
 }
 
-/* What a collective round delivers where all nodes have the same x. */
+/* Writes the reduced bytes of each stage of a collective in which all nodes contribute the same x. */
 static size_t
 write_stages(p2p_compressor *c, p2p_view x, uint8_t *bytes)
 {

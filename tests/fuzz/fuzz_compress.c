@@ -129,7 +129,7 @@ receive_frame(p2p_compressor *c, p2p_vec y, const uint8_t *bytes, size_t len)
     free(lean);
 }
 
-/* What the other nodes' parts were reduced to, stage by stage; zeros where the input ends. */
+/* Uses the input, padded with zeros, as the result of the reduction in each stage of a collective. */
 static void
 receive_stages(p2p_compressor *c, p2p_vec y, const uint8_t *bytes, size_t len)
 {

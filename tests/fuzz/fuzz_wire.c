@@ -1,4 +1,4 @@
-/* What a node makes of messages, from the first hello on. */
+/* Fuzzes a node's handling of received messages, starting with the handshake. */
 #include "fuzz_wire.h"
 #include "core/wire/short_header.h"
 

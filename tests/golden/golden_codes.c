@@ -171,7 +171,7 @@ integers_are(const json_t *list, const uint32_t *found, size_t n)
     return good;
 }
 
-/* Of the codes sign(x) floor(|x|/step + 1/2), at most K. */
+/* Returns the total length of the code words for x, rounded to multiples of `step` and clipped at `most` steps. */
 static double
 code_bits(const double *x, size_t n, double step, unsigned most, const uint8_t *length)
 {

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* What one case needs; made for a spec and shape. */
+/* The compressor and the buffers for one spec and shape. */
 typedef struct {
     p2p_compressor *compressor;
     p2p_shape shape;

@@ -180,7 +180,7 @@ number_at(const json_t *table, size_t row, size_t column)
     return json_number_value(json_array_get(json_array_get(table, row), column));
 }
 
-/* What all have, or the mean of what each has. */
+/* Sets x to the method's result: the mean of the iterates if the case has the flag MEAN, else that of node 0. */
 static void
 reported(const training_case *c, const lockstep *swarm, double *x)
 {

@@ -564,7 +564,7 @@ START_TEST(a_removal_ends_the_harm)
 }
 END_TEST
 
-/* As after a forged check. */
+/* Makes the first `receivers` sites publish a false model, as a forged convergence check would. */
 static void
 forge_model(size_t receivers, double size)
 {

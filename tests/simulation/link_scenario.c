@@ -170,7 +170,7 @@ find_setting(scenario *self)
 
 /* ---- the faults */
 
-/* They begin during the rounds that the undisturbed run takes. A round takes a minute. */
+/* Draws faults that begin before an undisturbed run would end. A round takes a minute. */
 static void
 draw_faults(scenario *self)
 {

@@ -297,7 +297,10 @@ draw_spikes(void)
     }
 }
 
-/* Its own fit is nearly as short as a table, others are longer. */
+/*
+ * A code for a fitted generalised normal distribution is nearly as short as a Huffman code with its table. The
+ * Laplace and normal distributions fit these data less well.
+ */
 START_TEST(a_fitted_law_is_nearly_as_short_as_a_table)
 {
     size_t table, fitted, laplace, normal;
@@ -317,7 +320,7 @@ START_TEST(a_fitted_law_is_nearly_as_short_as_a_table)
 }
 END_TEST
 
-/* Of a short vector the table costs more than it saves. */
+/* For a short vector, sending the Huffman table costs more than it saves over a fitted distribution. */
 START_TEST(a_law_needs_no_table)
 {
     size_t table, fitted;

@@ -115,7 +115,10 @@ START_TEST(shuffling_is_the_documented_permutation)
 }
 END_TEST
 
-/* Those held out are the end of the documented permutation, and the rule deals the others in their order. */
+/*
+ * The validation rows are the last five of the seed's permutation. The rule distributes the other rows in their
+ * order.
+ */
 START_TEST(rows_are_held_out)
 {
     static const char *const rules[] = { "contiguous:validation=5,seed=9", "shuffled:validation=5,seed=9",

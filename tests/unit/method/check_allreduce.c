@@ -18,7 +18,7 @@ iterate(size_t node)
     return p2pi_engine_iterate(t.swarm.engines[node]).data;
 }
 
-/* What integers and one order of sums make the same on every topology, and the rest. */
+/* Sums of integers do not depend on their order, so some compressors give the same result even on a ring. */
 static const struct {
     const char *compressor;
     int same_on_rings;
@@ -101,7 +101,10 @@ START_TEST(bits_are_those_of_the_parts)
 }
 END_TEST
 
-/* Of codes -15 .. 15 five bits each are enough for one node's; sums of five nodes take eight. */
+/*
+ * A worker's 20 codes from -15 to 15 need 5 bits each, or 13 bytes. The hub's sums over five nodes range from -75 to
+ * 75, and need 8 bits each.
+ */
 START_TEST(own_integers_take_less_than_sums)
 {
     const size_t norm = 64, own = 8 * 13, sums = 8 * 20;

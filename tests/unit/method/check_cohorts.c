@@ -25,7 +25,10 @@ speakers(uint64_t bits[NODES])
     return set;
 }
 
-/* Of 0 .. 7: a half of them, and one of each pair. */
+/*
+ * Is this bit mask of eight ranks a valid cohort? A block is the lower or the upper half. The other kind of cohort
+ * has one node from each consecutive pair.
+ */
 static int
 fits(const char *cohort, unsigned set)
 {

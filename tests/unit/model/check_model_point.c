@@ -12,7 +12,9 @@
 
 static const char old_table[] = "age,town,dose,sex,kind\n"
                                 "30,Hof,1.5,f,1\n50,Ulm,2,m,2\n41,Hof,7,m,2\n62,Ulm,0.5,f,1\n";
-/* It has another order and a new column. Bonn comes before the old levels, and is the new reference level. */
+/*
+ * This table reorders the columns and adds one. Bonn sorts before the old levels, so it becomes the reference level.
+ */
 static const char new_table[] = "kind,sex,size,dose,town,age\n"
                                 "1,m,3,10,Ulm,20\n2,f,9,40,Bonn,90\n1,f,4,-3,Hof,35\n2,m,5,8,Bonn,77\n";
 static const char new_rows[] = "age,town,dose,sex,size\n25,Hof,3,m,100\n70,Ulm,-1,f,-7\n44,Ulm,12,m,0\n";

@@ -13,7 +13,7 @@ enum { NODES = 3, ROWS = 12 };
 static p2p_data *whole;
 static p2p_problem *problem;
 
-/* What a call makes, if it succeeds. */
+/* The outputs of the calls under test. */
 static p2p_data *data, *parts[NODES];
 static p2p_problem *made;
 static p2p_array array;

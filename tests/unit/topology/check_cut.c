@@ -28,7 +28,7 @@ stays_connected(const p2p_topology *t, unsigned gone)
     return seen == left;
 }
 
-/* By trying all sets; MOST + 1: none has at most MOST nodes. */
+/* Returns the size of the smallest vertex cut, found by brute force, or MOST + 1 if it is larger than MOST. */
 static size_t
 smallest_cut(const p2p_topology *t)
 {
