@@ -31,6 +31,7 @@ def test_a_game_is_solved_in_other_units(make, size, force):
 
 @pytest.mark.parametrize("large", [1e4, 1e7])
 def test_a_large_dominated_payoff_does_no_harm(large):
+    """The last column is dominated. The rest is skew-symmetric, so both players use its null vector (3, 1, 2) / 6."""
     payoffs = np.array([[0, -2, 1, large], [2, 0, -3, 5], [-1, 3, 0, 5]])
     node, x = games.solve(games.zero_sum(games.deal(payoffs, 3)), rounds=4000, tolerance="auto")
     assert node.verdict.outcome == "converged"
@@ -70,6 +71,8 @@ def test_a_run_without_checks_keeps_one_step_size():
 
 
 def test_a_service_keeps_its_digits_and_follows_a_change():
+    """After round 2500, the mean operator is (x[0] - x[1] + 0.5, x[0] - 50)."""
+
     def work(swarm, rank):
         x, g = np.zeros(2), np.zeros(2)
         with p2popt.Node(swarm, x, g, game=True, lower=0) as node:

@@ -22,6 +22,7 @@ from p2popt.torch import DataParallel, Optimizer
 
 # The optimum of the sum is 7.5. The updates of Adam cancel near 0.
 OPTIMA, CURVATURES = [0, 0, 0, 10], [1, 1, 1, 9]
+OPTIMUM_OF_THREE = 9 * 10 / (1 + 1 + 9)  # the curvature-weighted mean without one of the first three sites
 
 
 def ring(nodes=4, **keys):
@@ -290,6 +291,8 @@ def test_the_training_goes_on_after_a_parameter_is_unfrozen():
 
 
 def test_unfreezing_with_a_far_lower_rate_keeps_the_duals_small():
+    """The limit is twice the largest initial gradient, which is 9 * 10 at the last site."""
+
     def node(swarm, rank):
         model, largest = point(1, 1), 0
         inner = Adam(model, 0.1)
@@ -375,7 +378,7 @@ def test_the_others_go_on_learning_after_a_site_has_finished():
         optimizer.leave()
         return model[0].item(), optimizer.verdict.outcome, optimizer.verdict.missing
 
-    assert ring().run(node) == [(pytest.approx(90 / 11, abs=0.1), "partial", (0,))] * 4
+    assert ring().run(node) == [(pytest.approx(OPTIMUM_OF_THREE, abs=0.1), "partial", (0,))] * 4
 
 
 def test_a_site_that_finishes_in_the_second_half_is_missing(caplog):
@@ -471,7 +474,7 @@ def test_a_lost_site_makes_the_result_partial():
         return model[0].item(), optimizer.verdict.outcome, optimizer.verdict.missing
 
     (result,) = set(ring().run(node)) - {None}
-    assert result == (pytest.approx(90 / 11, abs=0.1), "partial", (1,))
+    assert result == (pytest.approx(OPTIMUM_OF_THREE, abs=0.1), "partial", (1,))
 
 
 def test_a_node_that_returns_gets_the_second_moments():

@@ -99,6 +99,7 @@ def test_max_byzantine_keeps_the_length_of_equal_updates(topology, nodes):
 
 @pytest.mark.parametrize("method", ["heavy-ball", "nesterov", "squarm", "gmc", "def:up=topk", "choco-opt"])
 def test_a_momentum_of_the_method_only_delays_the_updates(method):
+    """100 steps of 0.01 would reach 1. A momentum of 0.9 lags by 0.9 / (1 - 0.9) = 9 steps."""
     assert on_a_fitting_graph(slide, method) == pytest.approx([0.91] * 2, abs=0.02)
 
 
@@ -113,6 +114,8 @@ def test_a_method_that_ignores_the_learning_rate_says_so(method, caplog):
 
 @pytest.mark.parametrize("tolerate", [0, 1])
 def test_a_mean_names_the_nodes_that_it_leaves_out(tolerate, caplog):
+    """The nodes average their ranks. Node 4 leaves after two steps, and node 3 skips the fifth mean."""
+
     def node(swarm, rank):
         model, means = network(norm=nn.BatchNorm1d), []
         optimizer = Optimizer(torch.optim.SGD(model.parameters(), lr=0.1), model, swarm, every=1)

@@ -123,6 +123,8 @@ def test_processes_and_the_simulator_have_the_result_of_the_built_in_method():
 
 
 def test_two_vectors_travel_together():
+    """With a latency of 1 s, 300 rounds of gradient tracking would take 600 s if each vector needed its own hop."""
+
     def start(self, node):
         self.X, self.Y = own.Gossip(), own.Gossip()
         self.y, self.g = np.zeros(node.dim), np.zeros(node.dim)
@@ -231,6 +233,8 @@ def test_a_checkpoint_has_the_whole_state():
 
 
 def test_random_numbers_follow_the_seed():
+    """In two rounds, two nodes draw 8 private numbers, and 2 that they share."""
+
     async def draw(self, node):
         drawn[node.rank, node.round] = node.random.normal(), node.random.normal(), node.random.shared.uniform()
 
@@ -253,6 +257,8 @@ def test_each_gradient_has_a_new_minibatch_unless_the_method_asks_for_another():
 
 
 def test_a_node_may_stay_silent():
+    """Only rounds 0 and 4 send a message, which has one byte of flags and 10 doubles."""
+
     def start(self, node):
         self.W = own.Gossip("reference", optional=True)
 

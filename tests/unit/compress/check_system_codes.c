@@ -203,7 +203,7 @@ END_TEST
 
 /* ---- peeling */
 
-/* How many of eight random sets of entries can be read from so many cells for each. */
+/* Returns how many of eight random index sets the peeling decoder recovers, given this many cells per entry. */
 static unsigned
 readable_sets(double cells)
 {
@@ -229,6 +229,7 @@ readable_sets(double cells)
     return readable;
 }
 
+/* With three hash tables, peeling has a sharp threshold at about 1.22 cells per entry. */
 START_TEST(entries_are_read_back_above_the_threshold)
 {
     ck_assert_uint_eq(readable_sets(1.10), 0);
@@ -296,7 +297,10 @@ draw_spikes(void)
     }
 }
 
-/* Its own fit is nearly as short as a table, others are longer. */
+/*
+ * A code for a fitted generalised normal distribution is nearly as short as a Huffman code with its table. The
+ * Laplace and normal distributions fit these data less well.
+ */
 START_TEST(a_fitted_law_is_nearly_as_short_as_a_table)
 {
     size_t table, fitted, laplace, normal;
@@ -316,7 +320,7 @@ START_TEST(a_fitted_law_is_nearly_as_short_as_a_table)
 }
 END_TEST
 
-/* Of a short vector the table costs more than it saves. */
+/* For a short vector, sending the Huffman table costs more than it saves over a fitted distribution. */
 START_TEST(a_law_needs_no_table)
 {
     size_t table, fitted;

@@ -115,7 +115,10 @@ START_TEST(shuffling_is_the_documented_permutation)
 }
 END_TEST
 
-/* Those held out are the end of the documented permutation, and the rule deals the others in their order. */
+/*
+ * The validation rows are the last five of the seed's permutation. The rule distributes the other rows in their
+ * order.
+ */
 START_TEST(rows_are_held_out)
 {
     static const char *const rules[] = { "contiguous:validation=5,seed=9", "shuffled:validation=5,seed=9",
@@ -239,7 +242,10 @@ START_TEST(bad_rules_are_named)
 }
 END_TEST
 
-/* All rows, whatever the rank; nothing is known of the other nodes but what the rule says. */
+/*
+ * With the rule "own", a node keeps every row of its file, whatever its rank. The swarm's total number of rows is
+ * unknown (0) unless the rule states it, and the file must fit within the stated rows and features.
+ */
 START_TEST(own_files_are_not_dealt)
 {
     const p2p_shard plain = { .size = sizeof(p2p_shard), .nodes = 3, .rank = 2, .rule = "own" },

@@ -25,7 +25,10 @@ speakers(uint64_t bits[NODES])
     return set;
 }
 
-/* Of 0 .. 7: a half of them, and one of each pair. */
+/*
+ * Is this bit mask of eight ranks a valid cohort? A block is the lower or the upper half. The other kind of cohort
+ * has one node from each consecutive pair.
+ */
 static int
 fits(const char *cohort, unsigned set)
 {
@@ -74,6 +77,7 @@ START_TEST(blocks_divide_the_nodes)
 }
 END_TEST
 
+/* By default, the cohort is the whole swarm, so the bits of all eight nodes are set in the mask of senders. */
 START_TEST(without_a_part_all_speak)
 {
     uint64_t bits[NODES] = { 0 };
