@@ -113,7 +113,7 @@ name_event(p2p_problem *self, const p2p_text *positive)
     const char *label = self->data->schema.label.name;
     char event[2 * P2P_TEXT_MAX];
 
-    snprintf(event, sizeof event, "%s=%s", label != NULL ? label : "label", positive->s);
+    snprintf(event, sizeof event, "%s=%.*s", label != NULL ? label : "label", P2P_TEXT_MAX - 1, positive->s);
     self->event = p2pi_arena_text(self->arena, event);
     return self->event != NULL ? P2P_OK : P2P_ENOMEM;
 }
