@@ -144,6 +144,7 @@ def test_ctrl_c_in_a_log_handler_ends_the_call(monkeypatch):
 
 
 def test_functions_keep_their_denormal_numbers():
+    """tiny / 2 is denormal, so it would be 0 if the library's flush-to-zero mode were active in a callback."""
     halves, tiny = [], np.finfo(float).tiny
 
     def note(x):

@@ -229,6 +229,7 @@ def test_only_a_loop_with_noise_gets_a_probe_and_keeps_its_initial_point(noise, 
 
 @pytest.mark.parametrize("noise", [1e-15, 1e-3])
 def test_a_loop_may_rejoin_from_its_last_point(noise, caplog):
+    """Node 2 restarts at the optimum, where its gradient is pure noise. It must not count as stochastic."""
     curvatures, best = np.geomspace(1, 30, 6), np.arange(1.0, 7)
 
     def work(swarm, rank, start=None):

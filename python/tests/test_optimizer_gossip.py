@@ -106,6 +106,7 @@ def test_a_named_method_and_other_optimizers_combine_updates_and_warn(make, keys
     ids=["amsgrad", "SGD", "momentum and decay", "two optimizers", "groups with other rates at each site"],
 )
 def test_the_options_of_an_optimizer_keep_the_optimum(make, optimum):
+    """The optimum is 9 * 10 / 12. Weight decay adds 1 to each of the four curvatures, which gives 90 / 16."""
     assert solve(make) == pytest.approx(optimum, abs=0.1)
 
 

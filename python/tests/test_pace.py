@@ -59,6 +59,7 @@ def test_the_fast_nodes_do_not_pull_the_result(loop, method):
 
 @pytest.mark.parametrize("in_a_mean", [False, True])
 def test_a_fixed_number_of_steps_shows_the_wait(in_a_mean):
+    """The fast nodes wait for the slow one, so they are busy for 0.05 / 0.2 of the time."""
     simulation = p2popt.simulate(3, method="local-sgd:tau=5", topology="complete", rounds=4)
 
     def work(swarm, rank):

@@ -51,6 +51,7 @@ def test_a_game_with_bounds_passes_its_check(name, dtype):
 
 @pytest.mark.parametrize("seed", range(4))
 def test_a_point_with_the_wrong_active_set_fails(seed):
+    """The reported bound is the true error times 1.0001, the ROUNDING_MARGIN of set_error.c."""
     random = np.random.default_rng(seed)
     rotation = random.normal(size=(12, 12))
     matrix, offsets = rotation - rotation.T + np.eye(12), 5 * random.normal(size=12) + np.zeros((SITES, 1))

@@ -26,6 +26,7 @@ check "so does cold" solves_words --method cold
 check "so does dyna-cold" solves_words --method dyna-cold
 check "so does acold with floats" solves_words --method acold --dtype f32
 
+# predicts MODEL: the accuracy on the unscaled rows is about 0.85, an empirical value for the converged fit.
 predicts() {
     "$P2POPT" predict --model "$1" words.svm 2>&1 >/dev/null | tee accuracy && grep -E 'accuracy 0[.]8(49|5)' accuracy
 }
@@ -79,6 +80,8 @@ same_entries() {
 deal() { for i in 0 1 2 3; do mkdir -p $i && awk -v i=$i 'NR % 4 == i' "$1" >"$i/$2"; done; }
 
 deal words.svm mine.svm
+# Each site has a quarter of the rows, and so measures different column sizes. With common scales, the sites solve the
+# same problem as above, and must reach the same accuracy.
 own_words() {
     describe mine.svm --problem logistic:lambda=5e-4 --method acold --rounds 2000 --tolerance 1e-8 && run_sites &&
         predicts 3/out/model.json

@@ -29,6 +29,7 @@ lists() {
     p2popt list my-ef21 my-block-max my-medoid --plugin=plugin.so >out && said out "my-ef21" "contractive" "my-medoid" "size=int"
 }
 check "list shows its members" lists
+# 800 entries form 100 blocks, each sent as a one-byte index and a four-byte float.
 compresses() {
     p2popt compress --plugin plugin.so --compressor my-block-max:size=8 --dim 800 --draws 2 --seconds 0 --json >out &&
         said out '"bytes_longest":500,' '"constants_kept":true'

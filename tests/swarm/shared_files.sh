@@ -112,6 +112,8 @@ dry_run() {
     patients && author $table && site --dry-run && said site.out "a hash of the data" "cannot verify that the other nodes"
 }
 check "the dry run explains the consent" dry_run
+# The first reload must log the consent a second time. The file is then cut to 12 rows, which leaves each of the two
+# nodes 6, below the default limit of 11, so the second reload must fail.
 reload() {
     patients && "$P2POPT" init --nodes 2 --data $table --problem ridge:lambda=1 --rounds never --output service >hints 2>&1 &&
         sed -i "s|tcp://127.0.0.1:|ipc://$work/|" service/swarm.yaml || return 1

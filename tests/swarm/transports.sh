@@ -27,6 +27,7 @@ check "the reported rounds are the same, too" same_reports
 reported() { is "$(json round <tcp/run.jsonl | tr '\n' ' ')" "7 14 21 28 35 42 49 56 60 " rounds; }
 check "every seventh round is reported, and the last" reported
 
+# Without compression, 60 rounds of 13 doubles take 60 * 13 * 64 = 49920 bits.
 closing() {
     for key in method compressor topology nodes dimension rounds value optimum gap consensus_distance bits_per_node \
         bits_uncompressed seconds rounds_per_second reached; do

@@ -111,6 +111,7 @@ p2pi_radio_begin(p2pi_radio *self, uint32_t round)
     self->heard = 0;
 }
 
+/* `heard` records that the sums of this hop have been measured. */
 bool
 p2pi_radio_has_heard(const p2pi_radio *self)
 {

@@ -123,7 +123,7 @@ choose_parts(p2pi_codec *c, p2pi_span spec, p2pi_arena *arena)
 
 /* ---- schemes around compressors */
 
-/* What stands in the parentheses, sorted. */
+/* The text between a wrapper's parentheses, split into its own options and its operands. */
 typedef struct {
     char own[P2PI_SPEC_MAX];
     char operand[P2PI_OPERANDS_MAX][P2PI_SPEC_MAX];

@@ -16,7 +16,7 @@ static const p2p_option barbell_options[] = {
     { NULL, P2P_OPT_INT, NULL, NULL, NULL, NULL, 0 },
 };
 
-/* Clique and bridge from what is given of nodes, clique and bridge. */
+/* Derives any missing size from nodes = 2 clique + bridge. nodes is 0 if it was not given. */
 static p2p_status
 shape(const barbell_param *p, size_t nodes, size_t *clique, size_t *bridge)
 {

@@ -19,7 +19,7 @@ enum {
     VISITS = 20000000 /* and in between so many that edges are visited at most this often */
 };
 
-/* What rounding leaves of a vector that a round has averaged. */
+/* A round that shrinks a unit vector to this norm has averaged it exactly, up to rounding errors. */
 static const double exact = 1e-12;
 
 /* A product of positive factors that never leaves the range of a double. */
@@ -38,7 +38,7 @@ multiply(product *p, double factor)
     p->exponent += exponent;
 }
 
-/* Its 2^log-th root, by square roots alone: the same on every machine. */
+/* Returns the 2^log-th root of p. Square roots, unlike pow, give the same result on every machine. */
 static double
 root(product p, int log)
 {
@@ -59,7 +59,7 @@ typedef struct {
     unsigned char *sends;
 } mixing_trial;
 
-/* Scale to norm 1 what is left without the mean; returns the norm it had. */
+/* Subtracts the mean from x and scales it to norm 1. Returns the norm before scaling. */
 static double
 normalise(mixing_trial *t)
 {
@@ -77,7 +77,7 @@ normalise(mixing_trial *t)
     return sqrt(square);
 }
 
-/* One round; returns what is left of a vector of norm 1. */
+/* Applies this round's mixing matrix to x, and returns the factor by which its deviation from the mean shrinks. */
 static double
 advance(mixing_trial *t, uint32_t round)
 {

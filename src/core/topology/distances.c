@@ -46,7 +46,10 @@ breadth_first(graph_search *s, uint32_t v)
     return s->distance[s->queue[tail - 1]];
 }
 
-/* Take a search from v into every node's bounds; *lower is the largest distance known to occur. */
+/*
+ * Searches from v, and tightens the bounds on every node's eccentricity by the triangle inequality. *lower is the
+ * largest distance found so far.
+ */
 static void
 tighten(graph_search *s, uint32_t v, uint32_t *lower)
 {
@@ -63,7 +66,10 @@ tighten(graph_search *s, uint32_t v, uint32_t *lower)
     *lower = ecc > *lower ? ecc : *lower;
 }
 
-/* The largest upper bound; the next node to search from, by turns of largest upper or of smallest lower bound. */
+/*
+ * Returns the next node to search from, among those that could still raise the diameter: the one with the smallest
+ * lower bound if `turn` is set, and otherwise with the largest upper bound. *upper receives a bound on the diameter.
+ */
 static uint32_t
 next_node(const graph_search *s, uint32_t lower, bool turn, uint32_t *upper)
 {

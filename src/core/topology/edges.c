@@ -218,7 +218,7 @@ p2pi_edges_connected(const p2pi_edges *self, bool *out)
     return st;
 }
 
-/* Move what belongs to component `kept` to the front. The component array becomes the new numbers. */
+/* Removes all components except `kept`, and renumbers its nodes. Their new numbers overwrite `component`. */
 static void
 keep(p2pi_edges *self, uint32_t *component, uint32_t kept)
 {

@@ -27,7 +27,7 @@ squarest(size_t n)
     return best;
 }
 
-/* Rows and columns from what is given of nodes, rows and cols. */
+/* Derives any missing size from nodes = rows * cols. If both are missing, the lattice is as square as possible. */
 static p2p_status
 shape(const char *name, const lattice_param *p, size_t nodes, size_t *rows, size_t *cols)
 {
@@ -50,7 +50,10 @@ shape(const char *name, const lattice_param *p, size_t nodes, size_t *rows, size
     return P2P_OK;
 }
 
-/* Edges to the right and down; those over the rim where wrap is set and the rim is not the node itself. */
+/*
+ * Joins each node to its right and lower neighbours. `wrap` adds the edges of a torus, except along a side of length
+ * 1 or 2, where they would be loops or duplicates.
+ */
 static p2p_status
 build_lattice(const char *name, const lattice_param *p, size_t nodes, bool wrap, p2pi_edges *out)
 {

@@ -164,7 +164,7 @@ best_constant(const mixing_param *param, p2p_topology *self)
     return P2P_OK;
 }
 
-/* The first falls back on the second. */
+/* The first rule, auto, falls back on the second, metropolis. */
 static const mixing_rule rules[] = {
     { { .name = "auto",
         .help = "metropolis, unless the topology's file marks its weights as a mixing matrix",

@@ -19,7 +19,7 @@ find_missing(const p2p_topology *a, const p2p_topology *b, size_t *u, uint32_t *
     return false;
 }
 
-/* The same nodes and the same edges, so that the arrays correspond. */
+/* Requires the same nodes and edges in both graphs, so that their weight arrays correspond. */
 static p2p_status
 check_same_edges(const p2p_topology *self, const p2p_topology *file, const char *path)
 {

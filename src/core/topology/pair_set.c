@@ -5,7 +5,7 @@
 
 #include <stdlib.h>
 
-/* As a loop cannot be a pair, these two are none. */
+/* These keys would stand for loops, which are never stored, so they can mark unused slots. */
 static const uint64_t EMPTY = 0, REMOVED = UINT64_MAX;
 
 p2p_status

@@ -70,7 +70,7 @@ build_periodic(const p2pi_graph_request *r, p2pi_edges *out)
     return p2pi_edges_set_nodes(out, r->nodes);
 }
 
-/* The round's row of the table for every edge: 1 on those of the list, and its weights if it has them. */
+/* Enters the edges of one round's graph in its row of the schedule, with their weights, or 1 if they have none. */
 static p2p_status
 mark(const p2p_topology *self, const p2pi_edges *from, double *row)
 {
@@ -111,7 +111,7 @@ metropolis(const p2p_topology *self, double *row)
             }
 }
 
-/* Weights of a file: positive, and none of a row above 1. Loops must say what the rest of the row leaves. */
+/* Each node's edge weights must be non-negative with a sum of at most 1. A loop must bring that sum to 1. */
 static p2p_status
 check(const p2p_topology *self, const p2pi_edges *from, const double *row)
 {
@@ -135,7 +135,7 @@ check(const p2p_topology *self, const p2pi_edges *from, const double *row)
     return P2P_OK;
 }
 
-/* At least the norm of I - W: twice the largest sum of a row's edges. */
+/* By Gershgorin's theorem, twice the largest sum of a node's edge weights bounds the norm of I - W. */
 static void
 raise_beta(p2p_topology *self, const double *row)
 {

@@ -11,7 +11,7 @@ build_ring(const p2pi_graph_request *r, p2pi_edges *out)
     return P2P_OK;
 }
 
-/* Slow graphs of any size are what iterations are slowest for, so ring and path bring their eigenvalues. */
+/* Iterative eigensolvers converge slowly on long paths and rings, so their eigenvalues are given in closed form. */
 static void
 path_laplacian(size_t nodes, double *low, double *high)
 {

@@ -99,7 +99,10 @@ bits_of(double x)
     return bits;
 }
 
-/* The rounds of a schedule; of one that is drawn what it is drawn from. */
+/*
+ * Hashes a schedule, which gives each round's weights in a time-varying or directed graph. A periodic schedule is
+ * identified by its table of weights, and a random one by its seed and edge probability.
+ */
 static uint64_t
 mix_in_schedule(uint64_t hash, const struct p2pi_schedule *s, size_t edges)
 {

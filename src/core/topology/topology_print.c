@@ -6,7 +6,7 @@
 
 #include <p2popt/internal/topology_details.h>
 
-/* Edges have directions, the same in every round. */
+/* Returns true for a fixed directed graph. */
 static bool
 is_directed(const p2p_topology *self)
 {
@@ -45,7 +45,10 @@ each_edge(const p2p_topology *self, p2p_topology_format format, FILE *stream)
         }
 }
 
-/* Rows whose w_uu a reader would not find by closing the row; one node has no other line. */
+/*
+ * Prints w_uu as a loop if it cannot be recovered exactly as 1 minus the rest of its row. A single node always gets a
+ * loop, because it has no edge to appear in.
+ */
 static void
 each_odd_row(const p2p_topology *self, p2p_topology_format format, FILE *stream)
 {

@@ -66,7 +66,7 @@ draw_edges(const p2pi_generator *g, const void *param, size_t nodes, uint64_t se
                     g->entry.name, DRAWS, edges->nodes);
 }
 
-/* A graph that changes or has directions weighs its edges itself. */
+/* A time-varying or directed graph takes its weights from its schedule, so a mixing rule would have no effect. */
 static p2p_status
 check_mixing(const p2p_topology *self, const char *mixing)
 {
@@ -78,7 +78,7 @@ check_mixing(const p2p_topology *self, const char *mixing)
                     self->spec, mixing);
 }
 
-/* What every topology has besides its rows: W, texts, diameter. param, seed: for the schedule of a generator. */
+/* Adds the spec, the mixing matrix and the diameter. param and seed are passed to the generator's schedule. */
 static p2p_status
 finish(p2p_topology *self, const char *spec, const char *mixing, const p2pi_generator *g, const void *param,
        uint64_t seed)
@@ -100,14 +100,14 @@ finish(p2p_topology *self, const char *spec, const char *mixing, const p2pi_gene
     return p2pi_topology_find_diameter(self);
 }
 
-/* Assemble and finish; all or NULL. g is NULL if no generator made the edges. */
+/* Builds a topology from an edge list. *out is NULL on failure. g is NULL if no generator made the edges. */
 static p2p_status
 make(p2p_topology **out, p2pi_edges *edges, const char *spec, const char *mixing, const p2pi_generator *g,
      const void *param, uint64_t seed)
 {
     p2p_status st = p2pi_topology_assemble(out, edges);
 
-    /* Where a generator gives an edge twice that is its own affair. */
+    /* A generator may repeat an edge, so drop the notice about duplicates. */
     if (st == P2P_OK && g != NULL && edges->source[0] == '\0')
         snprintf((*out)->notice, sizeof(*out)->notice, "%s", edges->notice);
     if (st == P2P_OK && (*out)->weighted && edges->source[0] != '\0')
@@ -197,7 +197,7 @@ p2p_topology_read(p2p_topology **out, const char *path, const char *mixing, int 
     return st;
 }
 
-/* An edge of a caller's list. */
+/* Validates and adds edge number e of the application's list. */
 static p2p_status
 add_given(p2pi_edges *edges, size_t e, uint32_t u, uint32_t v, const double *weight)
 {

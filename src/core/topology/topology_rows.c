@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The same edge twice: fine if the weights agree. order[k] and order[k - 1] are the two. */
+/* An edge may be listed twice, at the indices `before` and `again`, provided that the weights agree. */
 static p2p_status
 check_repeated(const p2pi_edges *edges, uint32_t before, uint32_t again)
 {
@@ -33,7 +33,7 @@ joins_same_nodes(const uint32_t *ends, size_t e, size_t last)
            (ends[2 * e] == ends[2 * last + 1] && ends[2 * e + 1] == ends[2 * last]);
 }
 
-/* Edges and loops that remain when repetitions are dropped; order is compacted to them. */
+/* Removes duplicate edges from the sorted list `order`, and also loops if drop_loops is set. */
 static p2p_status
 merge(const p2pi_edges *edges, uint32_t *order, size_t *kept, size_t *loops, size_t *merged)
 {
@@ -108,7 +108,7 @@ distribute(p2p_topology *self, const p2pi_edges *edges, const uint32_t *order, s
     start[0] = 0;
 }
 
-/* W as the edges' weights give it: loops are w_ii, rows without one are closed. */
+/* Completes W from the given weights. w_ii is the weight of a loop, or otherwise 1 minus the rest of the row. */
 static p2p_status
 take_weights(p2p_topology *self, const p2pi_edges *edges, const uint32_t *order, size_t kept)
 {

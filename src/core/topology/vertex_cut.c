@@ -18,12 +18,12 @@
 
 enum { UNSEEN = -1 };
 
-/* Places: entry of v is 2 v, its exit 2 v + 1. */
+/* The flow network. Its vertices are called places: 2 v is the entry of node v, and 2 v + 1 its exit. */
 typedef struct {
     const p2p_topology *t;
-    uint8_t *uses;  /* an arc each: a way goes along it */
-    uint8_t *holds; /* a node each: a way goes through it */
-    int64_t *from;  /* the place before, of the last search */
+    uint8_t *uses;  /* per arc: a path runs along it */
+    uint8_t *holds; /* per node: a path runs through it */
+    int64_t *from;  /* per place: its predecessor in the last search */
     uint32_t *queue;
     size_t tail;
 } network;
@@ -68,7 +68,7 @@ look_from_entry(network *w, size_t v)
             see(w, 2 * (size_t)t->peers[k] + 1, 2 * v);
 }
 
-/* Whether there is space for another way from the exit of s to the entry of t. */
+/* Returns true if a breadth-first search finds an augmenting path from the exit of s to the entry of t. */
 static bool
 search(network *w, size_t s, size_t t)
 {
@@ -87,7 +87,7 @@ search(network *w, size_t s, size_t t)
     return w->from[2 * t] != UNSEEN;
 }
 
-/* The way that was found, step by step from its end: along arcs or back, through nodes or back. */
+/* Augments the flow along the path just found. A step against an arc cancels the flow on it. */
 static void
 add_way(network *w, size_t s, size_t t)
 {
@@ -104,7 +104,7 @@ add_way(network *w, size_t s, size_t t)
     }
 }
 
-/* Disjoint ways between two nodes that are no neighbours, at most limit + 1. */
+/* Counts the vertex-disjoint paths between two non-adjacent nodes, and stops at limit + 1. */
 static size_t
 count_ways(network *w, size_t s, size_t t, size_t limit)
 {
@@ -119,7 +119,7 @@ count_ways(network *w, size_t s, size_t t, size_t limit)
     return count;
 }
 
-/* After a search that found nothing: nodes that are entered and not left. */
+/* After a failed search, the cut consists of the nodes whose entry was reached but whose exit was not. */
 static void
 take_cut(const network *w, uint32_t *cut)
 {

@@ -93,6 +93,11 @@ START_TEST(all_nodes_hold_the_mean)
 }
 END_TEST
 
+/*
+ * These messages cannot be summed without decoding: their indices or scales differ between the nodes, they contain
+ * indices (send=1), or their values are narrower than the element type (f16). The wrappers scaled and ef14 offer no
+ * reduction, whatever their operand.
+ */
 START_TEST(others_have_messages_only)
 {
     static const char *const specs[] = { "topk",

@@ -45,6 +45,7 @@ START_TEST(k_of_the_r_largest_are_kept_equally_often)
 }
 END_TEST
 
+/* A kept entry is sent exactly, so its error becomes 0. 50 rounds are ample for each entry to be drawn. */
 START_TEST(compressed_differences_reach_the_vector)
 {
     double error[D], q[D];

@@ -349,7 +349,11 @@ lose_honest_models(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, 
     return from >= honest || p2pi_any_header_read(&h, packet->bytes, packet->len) != P2P_OK || h.kind != P2PI_MODEL;
 }
 
-/* Each message that advances the start-up of node 2 makes it ask again for the models that it lacks. */
+/*
+ * Node 2 rejoins, and the honest nodes' models are lost. The attacker, node 3, sends it a burst of models, each of
+ * which makes it ask again for those that it lacks. Node 2 must still have tokens for flooded messages to node 0. The
+ * last assertion shows that it was provoked: it has sent more bytes than a whole second's allowance of headers.
+ */
 START_TEST(provoked_model_requests_leave_tokens_for_other_messages)
 {
     static const double model[2];

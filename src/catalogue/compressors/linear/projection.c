@@ -29,7 +29,10 @@ sum_of(const p2pi_projection *self, size_t stage)
                          .bytes = count * p2pi_real_bytes(self->frame.head.real) };
 }
 
-/* What rounding reals to a narrow format adds to the error: they have 1 + omega times the energy of x. */
+/*
+ * Returns omega after rounding with unit roundoff `unit`. The reals have 1 + omega times the energy of x, and the two
+ * errors add by the triangle inequality.
+ */
 static double
 rounded_omega(double omega, double unit)
 {
@@ -88,7 +91,7 @@ reals_of(const p2pi_projection *self)
     return (p2p_vec){ self->reals, self->frame.count, P2P_F64 };
 }
 
-/* What the reals restore to, as entries. An entry that overflows its type is the sender's fault. */
+/* Reconstructs self->value from the reals. An entry that overflows its type makes the message invalid. */
 static p2p_status
 restore(p2pi_projection *self, const p2p_env *env)
 {

@@ -91,7 +91,7 @@ fosgd_measure(p2pi_quantiser *self, p2p_view y)
         self->scale[0] = p2pi_real_up(self->real, o->c * p2p_vec_norm2(y) / sqrt((double)n));
 }
 
-/* The signs of what was flattened; y has no entries, only their number. */
+/* Takes the dithered signs of the flattened vector z. Only the length of y is used. */
 static void
 fosgd_quantise(p2pi_quantiser *self, size_t at, p2p_view y, uint32_t *symbol)
 {

@@ -46,7 +46,7 @@ standard_deviation(p2p_view y)
     return sqrt(squares / d);
 }
 
-/* Of the clipped entries: the largest is the limit, where that is smaller. */
+/* Sets the scale to the largest magnitude after clipping at `clip` standard deviations. */
 static void
 terngrad_measure(p2pi_quantiser *self, p2p_view y)
 {

@@ -41,7 +41,7 @@ typedef struct {
     unsigned used, width[P2PI_GAP_CLASSES_MAX];
 } partial;
 
-/* One class more: best[w] becomes the best of those that end with it and of what there was. */
+/* One step of dynamic programming: allow one more class in best[w], the cheapest choice whose last width is w. */
 static void
 add_class(partial *best, const uint64_t *up_to, unsigned top)
 {

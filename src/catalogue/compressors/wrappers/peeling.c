@@ -68,7 +68,7 @@ remove_from_cell_loads(p2pi_peeling *self, uint32_t entry)
         self->load[places_of(self, entry)[t] / 2]--;
 }
 
-/* One pass over the first `count` of what is left; returns how many are left then. */
+/* Peels each of the `count` remaining entries that is alone in one of its cells. Returns how many still remain. */
 static size_t
 pass(p2pi_peeling *self, size_t count)
 {

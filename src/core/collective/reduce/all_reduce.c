@@ -263,8 +263,8 @@ replace_missing(const reduction *self, size_t summands, uint8_t *sum)
 /* ---- sending */
 
 /*
- * On a ring that is used as a path, send the phase's whole buffer and a trailing zero byte when this node's turn
- * comes.
+ * On a ring that is used as a path, send the phase's whole buffer when this node's turn comes. A trailing zero byte
+ * distinguishes it from a segment (is_usable).
  */
 static void
 put_on_path(reduction *self)

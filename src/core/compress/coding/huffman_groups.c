@@ -28,7 +28,7 @@ concatenate_codes(joint a, joint b)
     return (joint){ a.bits | b.bits << a.length, a.length + b.length };
 }
 
-/* Of all pairs of what there is. */
+/* Replaces the codes by all their concatenated pairs, so that one lookup encodes twice as many symbols. */
 static void
 square(joint_codes *t)
 {

@@ -14,7 +14,7 @@ enum { LANES = 16, GROUP = 8 * LANES, PLANES = 7 };
 
 _Static_assert(P2PI_CHUNK <= 8 * GROUP, "the eights of a chunk are one group");
 
-/* a = the sum of three bits, returns the carry. */
+/* A full adder for each bit position: stores the low bit of *a + b + c in *a, and returns the carry. */
 static inline uint32_t
 add(uint32_t *a, uint32_t b, uint32_t c)
 {
@@ -45,7 +45,9 @@ add_words(const uint32_t *word, size_t n, uint32_t *eights, uint32_t *rest)
     }
 }
 
-/* plane[p] has words that count 2^p times. A lane's counts fit in bytes: four bits of a word are counted at a time.
+/*
+ * Adds bit c of plane[p][j], with the weight 2^p, to lane[c][j]. The sum over the planes fits in a byte, so the bits
+ * b, b + 8, b + 16 and b + 24 are counted together in the four bytes of one word.
  */
 P2PI_CLONES static void
 count_planes(uint32_t plane[PLANES][LANES], unsigned bits, uint32_t lane[32][LANES])

@@ -122,7 +122,7 @@ part_fields(const uint64_t *joined, size_t words, unsigned width, uint8_t *symbo
     }
 }
 
-/* Bits fill a byte of each word. */
+/* With one bit per symbol, only the low byte of each joined word is in use. */
 P2PI_CLONES static void
 store_joined_bits(const uint64_t *joined, size_t words, uint8_t *at)
 {
@@ -170,7 +170,7 @@ p2pi_bytes_unpack(const uint8_t *bytes, size_t len, size_t n, unsigned width, ui
         symbol[i] = (uint8_t)p2pi_get_bits(&r, width);
 }
 
-/* Each load is a pair, of symbols or of numbers. */
+/* Combines each two adjacent bytes into the number first + base * second. */
 P2PI_CLONES static void
 pair_symbols(const uint8_t *symbol, size_t pairs, uint16_t base, uint16_t *number)
 {

@@ -215,7 +215,7 @@ order_parts(uint32_t *words, size_t count, unsigned bits)
 #endif
 }
 
-/* A half more than a part is one more bit below it. */
+/* Places each 16-bit dither at the top of a word, and adds half a step to centre it in its interval. */
 P2PI_CLONES static void
 spread_halves(const uint16_t *half, size_t n, uint32_t *word)
 {

@@ -172,7 +172,7 @@ p2pi_fixed_unpack(const uint8_t *bytes, size_t len, size_t n, unsigned width, ui
         unpack_fixed(bytes, len, n, width, symbol);
 }
 
-/* What is written, spare bytes included, ends before what is read next. */
+/* Repacks in place. This is safe because a chunk's output, with its spare bytes, ends before the next input. */
 uint8_t *
 p2pi_fixed_narrow(uint8_t *bytes, size_t n, unsigned from, unsigned to)
 {

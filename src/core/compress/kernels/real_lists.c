@@ -11,7 +11,7 @@
 #include <math.h>
 #include <string.h>
 
-/* What entries are before they become the format's numbers, and the magnitude from which on they do not fit. */
+/* For each format: the element type through which entries are converted, and the magnitude at which they overflow. */
 static const struct {
     int converted; /* from another type than the format's own */
     p2p_dtype own;
@@ -55,7 +55,7 @@ is_memory(p2pi_real format, p2p_dtype type)
     return format == p2pi_real_of(type);
 }
 
-/* At most a chunk, where the format has 16 bits. */
+/* Writes x in the wire format. For a 16-bit format, x must have at most P2PI_CHUNK entries. */
 static void
 store_part(p2pi_real format, p2p_view x, uint8_t *bytes)
 {
@@ -103,7 +103,7 @@ p2pi_reals_store(p2pi_real format, p2p_view x, uint8_t *bytes)
     return x.dim;
 }
 
-/* At most a chunk, where the format is not that of y's memory. */
+/* Reads y from the wire format. Unless that is y's own type, y must have at most P2PI_CHUNK entries. */
 static void
 load_part(p2pi_real format, const uint8_t *bytes, p2p_vec y)
 {

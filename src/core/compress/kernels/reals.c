@@ -105,7 +105,7 @@ f16_value(uint16_t pattern)
     return pattern & 0x8000 ? -a : a;
 }
 
-/* Patterns are what travels; all four formats have at most 64 bits. */
+/* Rounds v to the format, and returns the bit pattern that is sent. */
 static uint64_t
 pattern_near(p2pi_real format, double v)
 {

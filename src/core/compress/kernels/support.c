@@ -6,7 +6,7 @@
 #include "core/compress/kernels/byte_symbols.h"
 #include "core/compress/kernels/compress_kernels.h"
 
-/* The bits that are set, from the lowest on, a byte each. */
+/* places[mask] lists the positions of the set bits of the mask in ascending order, one per byte. */
 static void
 fill_places(uint64_t places[256])
 {
@@ -22,7 +22,7 @@ flag_bytes(const uint8_t *symbol, size_t n, uint8_t *flag)
         flag[i] = symbol[i] != 0;
 }
 
-/* All eight places are stored, and those that are set kept by moving on. */
+/* To avoid branches, each mask writes eight indices, but the output advances only by its number of set bits. */
 P2PI_CLONES static size_t
 list_places(const uint64_t places[256], const uint8_t *bits, size_t eights, uint32_t first, uint32_t *index)
 {

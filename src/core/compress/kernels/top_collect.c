@@ -6,7 +6,7 @@
 #include <float.h>
 #include <math.h>
 
-/* Branch-free: every entry is written, and kept by moving on. */
+/* To avoid branches, every index is written, but the output advances only if the entry reaches `lowest`. */
 #define COLLECT(n, x, lowest, first, index, KEY)                                                                     \
     size_t m = 0;                                                                                                    \
                                                                                                                      \

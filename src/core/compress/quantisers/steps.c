@@ -205,7 +205,7 @@ steps_nominal(const p2pi_codec *c, const uint8_t *buf, size_t len)
 
 /* ---- opening */
 
-/* Of any weights: each entry has at most as many levels as beta allows one alone. */
+/* Bounds the message size for any weights, by giving each entry a sign and ceil(beta) levels. */
 static size_t
 most_bytes(const p2pi_codec *c)
 {

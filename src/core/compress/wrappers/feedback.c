@@ -22,7 +22,7 @@ typedef struct {
     p2p_vec scratch;
 } references;
 
-/* What both have in common: the bytes, sizes and constants of C; the constants bound the error of one message. */
+/* Both wrappers inherit the sizes and constants of C. The constants bound the error of a single message. */
 static p2p_status
 open_feedback(p2pi_codec *c)
 {

@@ -6,7 +6,7 @@
 
 #include <stdlib.h>
 
-/* A positive number of at most `most`, *at behind it; else 0. */
+/* Parses a number and advances *at past it. Returns 0 unless it is between 1 and `most`. */
 static size_t
 read_size(const char **at, size_t most)
 {

@@ -51,7 +51,7 @@ options_of(const p2pi_choice *part)
     return part->member != NULL ? part->member->entry.options : NULL;
 }
 
-/* What looks at matrices and chooses their rows, or columns, by itself, looks at this one. */
+/* Sets an integer option, if the compressor has it and it is still 0 (automatic). This passes on a layer's shape. */
 static void
 set_number(const p2pi_choice *part, const char *key, size_t number)
 {
@@ -85,7 +85,10 @@ divide_counts(const p2pi_codec *c, const p2pi_layer_table *table, size_t i)
         divide_counts(c->operand[o], table, i);
 }
 
-/* The text of what layer i has: its own choice, or the operand with its part of the counts. */
+/*
+ * Writes the compressor spec of layer i: the one chosen for it explicitly, identity for a small layer, or otherwise
+ * the operand with this layer's share of the counts.
+ */
 static p2p_status
 fit_operand(const p2pi_codec *c, const p2pi_layer_table *table, size_t i, char *spec, size_t cap, p2pi_arena *arena)
 {

@@ -106,7 +106,7 @@ allowed_error(const p2pi_valley_test *self)
 
 /* ---- the direction */
 
-/* With less, the rounding errors of J would drive the corrector steps along the valley. */
+/* With less damping, the rounding errors of J would drive the corrector steps along the valley. */
 static double
 least_corrector_damping(const p2pi_josephy_newton *attempt)
 {

@@ -152,7 +152,7 @@ p2pi_graph_read(p2pi_edges *out, const char *path, bool largest)
     return p2pi_edges_keep_largest(out);
 }
 
-/* What sample topologies may be called, on disk. */
+/* The file name extensions of sample topologies. */
 static const char *const endings[] = { "", ".edges", ".graphml", NULL };
 
 static bool
@@ -177,7 +177,7 @@ find_sample(const char *name, char *path, size_t cap)
     return false;
 }
 
-/* The failure of a name that is not installed: lists those that are. */
+/* Reports an unknown sample name, and lists the installed ones. */
 static p2p_status
 unknown_sample(const char *name)
 {

@@ -622,6 +622,7 @@ p2pi_sim_wake(p2pi_sim *self, uint32_t node, int reason, double time)
     return self->failed ? p2pi_fail_memory("sim", sizeof(event)) : P2P_OK;
 }
 
+/* `failed` records a packet that was lost for lack of memory, as opposed to a simulated fault. */
 bool
 p2pi_sim_failed(const p2pi_sim *self)
 {

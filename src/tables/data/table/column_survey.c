@@ -38,6 +38,11 @@ add_word(p2pi_column_facts *c, const char *text)
     return p2pi_levels_add(&c->levels, word, &number);
 }
 
+/*
+ * Counts the cells of one row. roles->used lists the label's column and then the features. Rows without a label are
+ * skipped, unless the file is read with an existing schema. In that case the whole label column may be absent, and
+ * the loop starts at 1.
+ */
 static p2p_status
 add_row(void *user, const p2pi_cells *row)
 {

@@ -275,6 +275,7 @@ read_row(void *user, const p2pi_cells *row)
         return P2P_OK;
     }
     values[0] = NAN;
+    /* used[0] is the label. Start at 1 if the file has no such column. */
     for (size_t i = roles->used[0] == P2PI_NO_COLUMN; i < roles->count; i++)
         if (!read_usual(self, row, roles->used[i], &values[i]))
             P2P_TRY(read_value(self, row, roles->used[i], &values[i]));
