@@ -1,6 +1,6 @@
 /*
- * Without memory: the n-th allocation of the library fails, and all after it. Link with $(failing_memory_ldflags): the
- * linker then leads the library's calls of malloc and its kin here; those of other libraries are left alone.
+ * Simulates running out of memory. Link with $(failing_memory_ldflags), which redirects the library's calls of
+ * malloc, calloc, realloc and aligned_alloc to wrappers that can fail. Other libraries are not affected.
  */
 #ifndef FAILING_MEMORY_H
 #define FAILING_MEMORY_H

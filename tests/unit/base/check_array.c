@@ -47,7 +47,10 @@ START_TEST(header_is_numpys)
 }
 END_TEST
 
-/* A header of the given version and dictionary, then some entries. */
+/*
+ * Writes x.npy with the given header, followed by the doubles 1, 2, ..., `entries`. The length of the dictionary
+ * takes 2 bytes in version 1 of the format, and 4 bytes in later versions.
+ */
 static void
 write_npy(int version, const char *dictionary, size_t entries)
 {

@@ -57,7 +57,7 @@ START_TEST(a_false_assertion_aborts_with_its_place_and_condition)
 }
 END_TEST
 
-/* Packed fields must begin at a multiple of 8. */
+/* Violates the precondition that a range of packed fields begins at a multiple of 8, by passing 3. */
 static void
 misuse_the_library(void)
 {

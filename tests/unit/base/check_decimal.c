@@ -1,4 +1,4 @@
-/* Decimal numbers: correctly rounded, the same in every locale, and nothing but decimal. */
+/* The number parser must round correctly, ignore the locale, and accept only decimal notation. */
 #include "core/base/decimal.h"
 #include "runner.h"
 
@@ -70,6 +70,7 @@ START_TEST(agrees_with_strtod)
 }
 END_TEST
 
+/* The fixture selects a locale with a decimal comma, as the final snprintf confirms. */
 START_TEST(locale_does_not_matter)
 {
     const char *end;

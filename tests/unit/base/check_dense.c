@@ -23,7 +23,10 @@ entry(p2p_vec matrix, int transposed, size_t i, size_t j)
     return p2p_vec_get(p2p_view_of(matrix), transposed ? j * STRIDE + i : i * STRIDE + j);
 }
 
-/* The entries outside the block of 3 x 5 must stay. */
+/*
+ * Multiplies a 3 x 7 block by a 7 x 5 block. _i selects the type, whether the product is added to c, and which factor
+ * is transposed. The entries of c outside the 3 x 5 result must not change.
+ */
 START_TEST(multiplies_in_each_form)
 {
     const p2p_dtype type = _i & 1 ? P2P_F32 : P2P_F64;
@@ -67,6 +70,7 @@ START_TEST(solves_only_a_positive_definite_system)
 }
 END_TEST
 
+/* Form 0 never uses LAPACK. Forms 1 and 2 use it if it is available, with and without a workspace from the caller. */
 static int
 eigenvalues(int form, size_t n, double *a, double *values)
 {
@@ -96,7 +100,10 @@ check_spectrum(int form, size_t n, double scale, int rotates)
         ck_assert_double_le(fabs(values[k] - wanted[k]), 2e-14 * fmax(-wanted[0], wanted[n - 1]));
 }
 
-/* LAPACK does not get the extreme scales. OpenBLAS needs the 80 bits of x87 for them, and valgrind has only 64. */
+/*
+ * Only form 0 is tested at the extreme scales, because OpenBLAS relies on 80-bit x87 arithmetic for them, which
+ * valgrind emulates with 64 bits.
+ */
 START_TEST(finds_repeated_and_negative_eigenvalues_at_any_scale)
 {
     static const double scales[] = { 1, 0, 1e-200, 1e200 };

@@ -1,4 +1,4 @@
-/* Files that appear whole or not at all. */
+/* Atomic file replacement: a file is either written completely or left unchanged. */
 #include "core/base/file.h"
 #include "runner.h"
 
@@ -135,7 +135,7 @@ START_TEST(the_standard_output_is_added_to)
 }
 END_TEST
 
-/* A link to it, so that a mistake replaces the link. */
+/* The test writes through a symbolic link, so that a mistaken rename would replace the link and not the device. */
 START_TEST(a_device_is_written_and_stays)
 {
     static const char *const devices[] = { "/dev/null", "/dev/full" };

@@ -1,4 +1,4 @@
-/* The largest eigenvalue: from above, and close. */
+/* The Lanczos estimate of the largest eigenvalue must be a tight upper bound. */
 #include "core/base/numeric/lanczos.h"
 #include "runner.h"
 
@@ -17,7 +17,10 @@ apply_diagonal(void *user, const double *x, double *y)
         y[i] = diagonal[i] * x[i];
 }
 
-/* Well apart, in clusters, a single value, all equal, none positive, tiny, of rank one, zero. */
+/*
+ * Fills the diagonal matrix and returns its largest eigenvalue. The kinds of spectrum are: evenly spaced, tightly
+ * clustered, zeros and ones, constant, negative, tiny, rank one, and zero.
+ */
 static double
 fill(int kind, size_t n)
 {

@@ -25,7 +25,7 @@ closes_on_exec(int fd)
     return fcntl(fd, F_GETFD) == FD_CLOEXEC;
 }
 
-/* A pipe holds fewer than 10000 writes. */
+/* If the event is implemented as a pipe, 10000 calls are enough to fill it. Setting it must not block even then. */
 START_TEST(one_clear_undoes_any_number_of_sets)
 {
     p2pi_os_event event;

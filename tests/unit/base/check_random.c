@@ -34,7 +34,7 @@ START_TEST(known_answers_of_random123)
 }
 END_TEST
 
-/* The kernel of this test's loop, in use until the end of the test's process; NULL if it does not run here. */
+/* Selects a Philox implementation for the rest of the process. Returns NULL if this processor cannot run it. */
 static const p2pi_philox_kernel *
 use_kernel(int index)
 {
@@ -138,6 +138,7 @@ START_TEST(an_odd_count_of_normals_discards_one)
 }
 END_TEST
 
+/* Normal numbers are the Box-Muller transform of consecutive pairs of uniform numbers. */
 START_TEST(normals_follow_the_uniforms)
 {
     enum { COUNT = 2000 };
@@ -154,6 +155,7 @@ START_TEST(normals_follow_the_uniforms)
 }
 END_TEST
 
+/* The library draws its random numbers in chunks of 768, so several counts lie at that boundary. */
 START_TEST(a_permutation_is_fisher_and_yates)
 {
     static const size_t counts[] = { 1, 2, 100, 768, 769, 770, 2000 };

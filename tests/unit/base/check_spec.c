@@ -145,7 +145,10 @@ START_TEST(canonical_text_reads_back)
 }
 END_TEST
 
-/* Members remove the parentheses of a text. Their canonical text must still read back. */
+/*
+ * The owner of a text option may have stripped its parentheses. Formatting must restore them, because the commas in
+ * the value would otherwise be read as separating options.
+ */
 START_TEST(commas_are_protected)
 {
     char text[256];

@@ -55,7 +55,10 @@ START_TEST(an_indefinite_matrix_is_refused)
 }
 END_TEST
 
-/* Eigenvalues 3 and -1 of (1, 1) and (1, -1) become 3 and 0.5: b = (4, 2) = 3 (1, 1) + (1, -1). */
+/*
+ * The eigenvectors (1, 1) and (1, -1) have the eigenvalues 3 and -1, and the second is raised to 0.5. Since b = 3 (1,
+ * 1) + (1, -1), the solution is (1, 1) + 2 (1, -1) = (3, -1).
+ */
 START_TEST(small_eigenvalues_are_raised)
 {
     double a[] = { 1, 2, 2, 1 }, b[] = { 4, 2 }, v[4], y[2];

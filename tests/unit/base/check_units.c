@@ -117,6 +117,7 @@ START_TEST(values_have_three_digits_and_a_fitting_unit)
 }
 END_TEST
 
+/* Rounding to three significant digits changes a value by at most 0.5 %. */
 START_TEST(the_parser_accepts_the_output)
 {
     for (double value = 1e-15; value < 1e25; value *= 1.07) {
@@ -156,7 +157,9 @@ assert_units(const p2p_option *option, const char *with_unit, const char *plain,
     ck_assert_ptr_nonnull(strstr(p2p_last_error(), "such as"));
 }
 
-/* The option cpu is a ratio of two times. */
+/*
+ * Guesses from an option's key and help text whether it needs a unit. `cpu` does not, as it is a ratio of two times.
+ */
 static int
 should_have_unit(const p2p_option *option)
 {
@@ -189,6 +192,7 @@ START_TEST(all_options_accept_the_units_of_their_kind)
 }
 END_TEST
 
+/* The ")" in "1d)" excludes the bound itself. Sizes are rounded up to whole bytes, so 9 bits become 2. */
 START_TEST(bounds_have_units)
 {
     const p2p_option timeout = {

@@ -106,7 +106,10 @@ START_TEST(each_sign_has_its_mean)
 }
 END_TEST
 
-/* The kernels must give these bits with every instruction set. */
+/*
+ * Sums in the canonical order: term i goes to accumulator i mod 16, and the accumulators are then added pairwise. The
+ * kernels must reproduce this result exactly with every instruction set.
+ */
 static double
 canonical(size_t dim, p2p_view x, p2p_view y, double (*term)(double, double))
 {
@@ -152,7 +155,7 @@ START_TEST(sums_are_canonical)
 }
 END_TEST
 
-/* a x + b y rounded as the type rounds: after each operation. */
+/* Returns a x + b y, rounded to `type` after each operation. `volatile` prevents a fused multiply-add. */
 static double
 rounded(p2p_dtype type, double a, double x, double b, double y)
 {
@@ -335,6 +338,7 @@ START_TEST(inline_functions_agree_with_libm)
 }
 END_TEST
 
+/* A preconditioner stores each scale as a fixed-point binary logarithm, which is rounded to the nearest integer. */
 START_TEST(tabulated_scales_agree_with_libm)
 {
     for (int scale = -P2PI_SCALE_MAX; scale <= P2PI_SCALE_MAX; scale++) {

@@ -1,4 +1,7 @@
-/* Tuning and verdicts, on synthetic scores. */
+/*
+ * Tests the comparison of methods on synthetic scores, where lower is normally better. A contestant is a method to be
+ * tuned, and its verdict says whether it is significantly better or worse than the first contestant.
+ */
 #include "compare/student_t.h"
 #include "failing_memory.h"
 #include "runner.h"
@@ -10,7 +13,7 @@
 
 enum { SEEDS = 10, TRIES = 4000 };
 
-/* The expected values are from pt of R 4.2. */
+/* Each row has Student's t, the degrees of freedom, and the two-sided p-value from the function pt of R 4.2. */
 START_TEST(p_values_are_those_of_r)
 {
     static const double cases[][3] = {
@@ -105,7 +108,11 @@ START_TEST(one_divergence_of_the_loser_does_not_hide_a_small_lead)
 }
 END_TEST
 
-/* The margins 0.2, 0.25 and 0.3 have t = 8.66, so p is 0.013. Eight equal signs have p = 0.0078. */
+/*
+ * The margins (high - low) / (high + low) are 0.2, 0.25 and 0.3, which gives t = 8.66 and p = 0.013. For a and b, the
+ * outlier leaves the decision to the sign test, which needs p below half the level, 0.005. Eight wins have
+ * p = 0.0078, and nine have p = 0.0039.
+ */
 START_TEST(a_lower_level_needs_more_evidence)
 {
     const double low[3] = { 0.8, 0.75, 0.7 }, high[3] = { 1.2, 1.25, 1.3 };
@@ -151,7 +158,7 @@ rate_of_better(int kind, double factor)
     return (double)better / TRIES;
 }
 
-/* The nominal rate is 2.5 %. */
+/* A two-sided test at the 5 % level should wrongly report "better" in about 2.5 % of the tries. */
 START_TEST(equal_methods_seldom_get_a_verdict)
 {
     ck_assert_double_lt(rate_of_better(_i, 1), 0.04);
@@ -166,7 +173,7 @@ START_TEST(clear_differences_get_their_verdict)
 }
 END_TEST
 
-/* ---- tuning. The text of a contestant has numbers: its parameters, and then the constants of its score */
+/* ---- tuning */
 
 typedef void scoring(p2p_trial *trial, const double *numbers);
 
@@ -178,6 +185,10 @@ clear(void)
     p2p_comparison_destroy(&comparison);
 }
 
+/*
+ * Runs a comparison to its end. A contestant's text is a list of up to four numbers, which `score` receives as n[0]
+ * to n[3]. Braces mark a grid, that is, a parameter to be tuned, starting from the listed values.
+ */
 static p2p_status
 play(const p2p_contestant *contestants, size_t count, const p2p_comparison_config *config, scoring *score)
 {
@@ -210,6 +221,7 @@ bowl(p2p_trial *trial, const double *n)
     trial->score = 1 + pow(log(n[0] / n[1]), 2);
 }
 
+/* The grid is extended by factors of 3, so it must come within sqrt(3) of the optimum. The default budget is 8. */
 START_TEST(a_grid_is_extended_and_refined)
 {
     static const double best[] = { 1, 2, 20, 0.04, 5000, 1e-4 };
@@ -223,6 +235,10 @@ START_TEST(a_grid_is_extended_and_refined)
 }
 END_TEST
 
+/*
+ * "far" needs the 11 candidates 1, 3, ..., 3^10 to pass its optimum, which is near 3^9. For fairness, "near" gets as
+ * many. "fixed" has nothing to tune.
+ */
 START_TEST(all_get_the_budget_that_one_needs)
 {
     const p2p_contestant all[] = { { "near", "{1} 1", 0 }, { "far", "{1} 20000", 0 }, { "fixed", "2 1", 0 } };
@@ -235,7 +251,7 @@ START_TEST(all_get_the_budget_that_one_needs)
 }
 END_TEST
 
-/* The best value, 1e30, is so far from the first candidate that the search gives up before reaching it. */
+/* The optimum 1e30 is out of reach, and the search gives up at twice the default budget of 8 candidates. */
 START_TEST(an_endless_slope_ends_at_the_edge)
 {
     const p2p_standing *s = tune("{1} 1e30", bowl);
@@ -244,13 +260,19 @@ START_TEST(an_endless_slope_ends_at_the_edge)
 }
 END_TEST
 
-/* x, and the direction in which the score falls. It falls to 2 if n[2] is 2, and by a constant factor if it is 0. */
+/*
+ * With n[1] = -1, the score keeps falling towards n[2] as the parameter n[0] shrinks. With n[1] = 0, it is constant.
+ */
 static void
 slope(p2p_trial *trial, const double *n)
 {
     trial->score = n[2] + pow(n[0], -n[1]);
 }
 
+/*
+ * In each comparison, the worse contestant exhausts its budget at the edge of its grid. In the first two, further
+ * tuning could still close the gap. In the third, its score has levelled off at 2, against the rival's 1.
+ */
 START_TEST(a_loser_at_the_edge_loses_only_if_its_gains_fade)
 {
     ck_ok(play((p2p_contestant[]){ { "a", "{1} 1", 0 }, { "b", "{1e-20} 1", 0 } }, 2, NULL, bowl));
@@ -263,7 +285,7 @@ START_TEST(a_loser_at_the_edge_loses_only_if_its_gains_fade)
 }
 END_TEST
 
-/* The score, and the bound. */
+/* The bound of an unfinished run is the best score that it could still have achieved by running longer. */
 static void
 bounded(p2p_trial *trial, const double *n)
 {
@@ -271,6 +293,7 @@ bounded(p2p_trial *trial, const double *n)
     trial->bound = n[1];
 }
 
+/* a finishes with the score 100. b was stopped at 99 and might still have won, whereas c had already passed 100. */
 START_TEST(a_run_that_ends_early_loses_only_by_its_bound)
 {
     const p2p_contestant all[] = { { "a", "100 nan", 0 }, { "b", "inf 99", 0 }, { "c", "inf 101", 0 } };
@@ -285,6 +308,7 @@ START_TEST(a_run_that_ends_early_loses_only_by_its_bound)
 }
 END_TEST
 
+/* Like bowl, but refuses fractions and values above 16 by leaving the score unset. */
 static void
 integer_bowl(p2p_trial *trial, const double *n)
 {
@@ -292,6 +316,7 @@ integer_bowl(p2p_trial *trial, const double *n)
         bowl(trial, n);
 }
 
+/* The search adapts if its own proposals are refused, but the refusal of a listed value, such as 32, is an error. */
 START_TEST(refusals_reveal_integers_and_limits)
 {
     ck_assert_str_eq(tune("{16} 5", integer_bowl)->values, "5");
@@ -328,7 +353,10 @@ START_TEST(each_grid_of_numbers_raises_the_budget_of_all)
 }
 END_TEST
 
-/* The step size, the largest stable one, the work, and the noise. A run has 1000 rounds. */
+/*
+ * Models a method that needs n[2] / n[0] rounds with the step size n[0], but diverges if that exceeds n[1]. Both the
+ * rounds and the limit have log-normal noise of size n[3]. A run fails if it needs more than 1000 rounds.
+ */
 static void
 cliff(p2p_trial *trial, const double *n)
 {
@@ -339,6 +367,7 @@ cliff(p2p_trial *trial, const double *n)
     trial->shortfall = n[0] > stable ? INFINITY : rounds;
 }
 
+/* Only step sizes from 60 to 100 succeed in the first case, and from 0.005 to 0.01 in the second. */
 START_TEST(the_search_finds_a_narrow_window)
 {
     ck_assert(isfinite(tune("{1} 100 60000 0", cliff)->score.median));
@@ -363,7 +392,10 @@ START_TEST(the_resolution_of_a_grid_decides_nothing)
 }
 END_TEST
 
-/* Count the verdicts of 100 sets of seeds. The rival needs `factor` times the rounds at its largest stable step size. */
+/*
+ * Counts how often b is better, undecided and worse, in that order, over 100 sets of seeds. At their largest stable
+ * step sizes, a needs 100 rounds and b needs `factor` times as many.
+ */
 static void
 count_verdicts(int verdicts[3], double stable, double factor)
 {
@@ -379,7 +411,10 @@ count_verdicts(int verdicts[3], double stable, double factor)
     }
 }
 
-/* The grid has the value 2.28, which passes some tunings at the limit 2.3, and then diverges with other seeds. */
+/*
+ * Equal methods must seldom get a verdict, and a method that is twice as slow must never win. The stability limit 2.3
+ * is the hard case, because the candidate 2.28 can survive tuning and then diverge with other seeds.
+ */
 START_TEST(a_verdict_does_not_turn_with_the_seeds)
 {
     static const double limits[] = { 1.4, 2.3, 2.5, 3.5, 8 };
@@ -393,6 +428,7 @@ START_TEST(a_verdict_does_not_turn_with_the_seeds)
 }
 END_TEST
 
+/* Seed set 7 has two tuning seeds from 7000 and ten measurement seeds from 7100. This score is to be maximised. */
 static void
 check_seed(p2p_trial *trial, const double *n)
 {

@@ -1,4 +1,4 @@
-/* Data files of every format: what is read, and what a malformed one is told. */
+/* Reading data files of every format, and the error messages for malformed ones. */
 #include "data_entries.h"
 
 #include <p2popt/internal/all.h>
@@ -270,6 +270,10 @@ START_TEST(tables_are_scaled)
 }
 END_TEST
 
+/*
+ * The warning about unequal magnitudes covers the whole file, although this shard has only the second row. It ignores
+ * the all-zero feature, and disappears when the large feature (column 2) is skipped.
+ */
 START_TEST(features_of_other_sizes_are_named)
 {
     const p2p_shard second = { .size = sizeof(p2p_shard), .nodes = 2, .rank = 1, .rule = NULL };
@@ -489,6 +493,7 @@ START_TEST(classes_of_labels)
 }
 END_TEST
 
+/* The labels are distinct integers in a scrambled order. A count of 0 means that they are not treated as classes. */
 START_TEST(many_labels_are_not_classes)
 {
     double labels[P2PI_CLASSES_MAX + 1];

@@ -1,11 +1,11 @@
-/* The fast products of rows have the bits of their definitions. */
+/* The optimised products of data rows with vectors must match plain reference loops, in most cases bit for bit. */
 #include "core/base/numeric/sum.h"
 #include "data_entries.h"
 
 #include <math.h>
 #include <stdlib.h>
 
-/* 47 vectors need groups of every width, and two of the widest. */
+/* The kernels process vectors in groups. 47 vectors need a group of every width, and two of the widest. */
 enum { ROWS = 50, COLS = 60, VECTORS = 47, DIM = (COLS + 1) * VECTORS };
 
 static size_t starts[ROWS + 1];
@@ -16,7 +16,7 @@ static const p2pi_rows sparse = {
 };
 static const p2pi_pick all = { NULL, 0, ROWS };
 
-/* Row j has j entries, so each length of a last group occurs. */
+/* Row j has j entries, so that the kernels' unrolled loops are tested with every remainder. */
 static void
 fill_arrays(void)
 {
@@ -44,6 +44,7 @@ START_TEST(sparse_products_are_canonical_sums)
 }
 END_TEST
 
+/* The order of summation is fixed: eight accumulators take the full groups of eight entries, and v[8] the rest. */
 START_TEST(dense_products_have_eight_lanes)
 {
     const size_t cols = (size_t)_i;

@@ -1,4 +1,4 @@
-/* A shard that passes through a descriptor is complete, and does not depend on its source. */
+/* A shard that is exported to a file descriptor must import completely, even after its source is destroyed. */
 #include "data_entries.h"
 #include "tables/data/differences.h"
 
@@ -34,6 +34,11 @@ export_table(void)
     return export_shard("csv:label=y,weight=w,reference=ward=B:x.csv", "column:town");
 }
 
+/*
+ * The sites are sorted by name, so the second shard has the three rows of Ulm. They are shown as the label, the age
+ * and indicators of the wards A, B and C. `whole` describes all five rows: the reference ward B has index 1, and the
+ * root mean square of the ages, 52, has the binary exponent 6.
+ */
 START_TEST(a_table_keeps_its_description)
 {
     const int fd = export_table();

@@ -10,7 +10,10 @@
 
 enum { ROWS = 103, NODES = 7 };
 
-/* Row j has the features (j, 1) and its label among three classes; sparse files leave most columns out. */
+/*
+ * Row j has the label j^2 mod 3, and its first feature is j, which identifies it. Its only other entry is a 1, whose
+ * column varies in a sparse file.
+ */
 static void
 write_rows(int sparse)
 {
@@ -75,7 +78,10 @@ START_TEST(every_row_goes_to_one_node)
 }
 END_TEST
 
-/* Labels 0, 1, 2, 0, 1, 2, ...: what each rule makes of them. */
+/*
+ * Partitions rows with the labels 0, 1, 2, 0, 1, 2, ... Node i gets the rows order[cut[i]] to order[cut[i + 1] - 1],
+ * and any validation rows follow those of the last node.
+ */
 static p2pi_partition
 partition(const char *rule, size_t nodes, size_t rows)
 {
@@ -167,7 +173,10 @@ START_TEST(by_label_is_stable)
 }
 END_TEST
 
-/* Mean over seeds of sum_i share_i^2 of a class is (1 + alpha) / (1 + n alpha), and the seed decides. */
+/*
+ * All rows have the same class. If the n nodes' shares of it follow a symmetric Dirichlet distribution, the expected
+ * sum of their squares is (1 + alpha) / (1 + n alpha). The test averages that sum over 200 seeds.
+ */
 START_TEST(dirichlet_shares_have_their_spread)
 {
     static const double alphas[] = { 0.1, 1, 10 };
@@ -273,11 +282,14 @@ START_TEST(own_files_are_not_dealt)
 }
 END_TEST
 
-/* A node with the labels 1 and 2 does not know whether others have 0: the same label is the same class at all. */
+/*
+ * A node whose own file has the labels 1 and 2 cannot know whether other nodes have the label 0. It must not renumber
+ * them, because a label has to denote the same class at every node.
+ */
 START_TEST(own_labels_count_from_zero)
 {
     static const struct {
-        const char *problem, *message; /* NULL: it is taken */
+        const char *problem, *message; /* NULL: the problem is accepted */
     } cases[] = {
         { "softmax", "expected 0 to K-1, and classes=K if a node lacks some classes" },
         { "softmax:classes=2", "expected 0 to 1, because classes=2" },
@@ -303,6 +315,10 @@ START_TEST(own_labels_count_from_zero)
 }
 END_TEST
 
+/*
+ * The application builds the problem from a private file (the rule "own"). The run could reveal its records, so the
+ * node must refuse to start until the site consents with allow_unmasked.
+ */
 START_TEST(a_user_defined_problem_requires_consent)
 {
     const p2p_shard shard = { .size = sizeof shard, .nodes = 2, .rank = 0, .rule = "own" };
@@ -328,7 +344,10 @@ START_TEST(a_user_defined_problem_requires_consent)
 }
 END_TEST
 
-/* The same settings, once from a configuration file and once from the application. */
+/*
+ * The settings are accepted when the application makes them itself. When they come from a configuration file, the
+ * data count as private, so the site must both lift its minimum number of rows and consent to disclosure.
+ */
 START_TEST(a_shared_file_requires_consent_if_a_configuration_names_it)
 {
     p2p_table_config table = { .size = sizeof table };
@@ -372,8 +391,8 @@ START_TEST(dirichlet_needs_classes)
 END_TEST
 
 /*
- * Even cuts are exact where i rows is far beyond 64 bits. The reference adds the remainder of rows / nodes up, node by
- * node, and multiplies nothing.
+ * Node i starts at row floor(i * rows / nodes), even if the product overflows 64 bits. The reference avoids the
+ * product by accumulating the quotient and the remainder of rows / nodes.
  */
 START_TEST(even_cuts_are_exact_at_extremes)
 {
@@ -407,6 +426,7 @@ START_TEST(the_most_nodes_share_the_most_rows)
 }
 END_TEST
 
+/* A caller built with an older header passes a smaller struct. The invalid rule lies beyond `size` and is ignored. */
 START_TEST(a_shard_is_read_up_to_its_size)
 {
     p2p_shard shard = { .size = 0, .nodes = 2, .rank = 0, .rule = "no-such-rule" };

@@ -1,4 +1,8 @@
-/* Sites notice other spellings, codes and units, and ignore the ordinary differences of populations. */
+/*
+ * Each site compares its profile (the summary statistics of its columns) with the sum over all sites. It must warn of
+ * different spellings, codes and units, but not of ordinary differences between populations. A level is a value of a
+ * text column, and a code is an integer that stands for a category.
+ */
 #include "runner.h"
 #include "tables/data/profile_sum.h"
 #include "tables/data/scan.h"
@@ -51,7 +55,10 @@ scan_site(const char *column, uint32_t rank, int is_label, size_t rows)
     return scan;
 }
 
-/* The level has 4 rows at a site. Another site lacks it by chance too often, so the names must be similar too. */
+/*
+ * A column in which `level` has 4 of the 60 rows. A site could easily lack such a level by chance, so a warning also
+ * requires that it has a similarly spelled one instead.
+ */
 #define RARE(level) "no/yes/no/yes/no/yes/no/yes/no/yes/no/yes/no/yes/" level
 static const struct {
     const char *columns[SITES], *warning; /* the only warning begins with this text; "": there is none */
@@ -140,7 +147,11 @@ START_TEST(differences_of_sites)
 }
 END_TEST
 
-/* Site 0 differs from 20 small sites. It has too few rows, or they hide most of their classes. */
+/*
+ * The class frequencies of site 0 differ from those of 20 small sites, but the evidence is too weak for a warning. In
+ * the first case, site 0 has too few rows. In the second, the other sites withhold most of their class counts, which
+ * are below the privacy limit of 3 rows.
+ */
 static const struct {
     const char *own, *second, *others;
     size_t own_rows, other_rows;
@@ -204,6 +215,7 @@ START_TEST(large_sites_show_swapped_codes)
 }
 END_TEST
 
+/* The list keeps only the first 256 differences in sorted order. Adding a duplicate reports no change. */
 START_TEST(a_full_list_does_not_depend_on_the_order)
 {
     p2pi_differences up = { 0 }, down = { 0 };
@@ -217,6 +229,7 @@ START_TEST(a_full_list_does_not_depend_on_the_order)
 }
 END_TEST
 
+/* A value with fewer than P2PI_LEVEL_ROWS_MIN (3) rows could identify a person, so the profile omits the value 5. */
 START_TEST(rare_codes_have_no_tally)
 {
     p2pi_scan *scan;

@@ -20,6 +20,10 @@ report_of(const p2p_data *data)
 }
 
 static const struct {
+    /*
+     * The reader's options, the file, the expected rows as "label:feature,feature", and a part of the expected
+     * report. A text column becomes one indicator feature per level, in alphabetical order.
+     */
     const char *options, *text, *rows, *report;
 } tables[] = {
     /* quotes and delimiters */
@@ -105,6 +109,7 @@ START_TEST(tables_are_read_and_reported)
 }
 END_TEST
 
+/* The table is ambiguous in several ways, but the options settle each of them, so no guess is reported. */
 START_TEST(options_replace_all_guesses)
 {
     p2p_data *data = read_data(
@@ -209,6 +214,10 @@ static const struct {
     { "6,Hof,1,1\n", NULL, "4 columns: expected the 2 of the model" },
 };
 
+/*
+ * New rows are encoded like the training table. The column a becomes (a - 2) / 4, with the mean 4 for a missing
+ * value, and town becomes indicators of Hof and Ulm. The labels are ash = 0, oak = 1, and otherwise NaN.
+ */
 START_TEST(new_rows_follow_the_schema)
 {
     p2p_data *old = read_data(write_table("scale=range,missing=drop", "a,town,kind\n2,Ulm,oak\n6,Hof,ash\n")), *data;

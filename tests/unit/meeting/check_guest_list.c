@@ -1,3 +1,8 @@
+/*
+ * Tests the inviter's record of tickets and guests. The swarm has three places (ranks), and the inviter holds the
+ * first. A ticket contains a secret that admits one guest to one place. A knock is a guest's join request, which it
+ * repeats while it waits, and a card is its peer record. Times are in seconds.
+ */
 #include "runner.h"
 #include "start/meeting/guest_list.h"
 
@@ -24,7 +29,7 @@ close_list(void)
     p2pi_guest_list_close(&list);
 }
 
-/* Returns NULL if no place needs a ticket. */
+/* Returns the secret of the next ticket at the time `now`, or NULL if no place needs a ticket. */
 static const uint8_t *
 issue(double now)
 {
@@ -35,7 +40,7 @@ issue(double now)
     return ticket != NULL ? ticket->secret : NULL;
 }
 
-/* The key of a guest is also its host. */
+/* The guest's key also serves as its host name, so that different guests have different endpoints. */
 static p2pi_admission
 knock_as(size_t rank, size_t nodes, const char *key, const uint8_t *secret, double now)
 {
@@ -150,6 +155,7 @@ START_TEST(a_restored_list_has_the_tickets_and_the_guests)
 }
 END_TEST
 
+/* Each ticket expires before the next call, which uses up the two original tickets and then all replacements. */
 START_TEST(the_number_of_tickets_is_limited)
 {
     const p2pi_issued_ticket *ticket;
@@ -160,6 +166,7 @@ START_TEST(the_number_of_tickets_is_limited)
 }
 END_TEST
 
+/* With a shared secret there are no tickets. A guest must state the right swarm size, 3, and the rank 1 or 2. */
 START_TEST(ranks_that_share_a_secret_state_their_places)
 {
     const uint8_t *secret = list.secret = (const uint8_t *)"0123456789abcdef";
@@ -173,6 +180,10 @@ START_TEST(ranks_that_share_a_secret_state_their_places)
 }
 END_TEST
 
+/*
+ * A second process that claims rank 2 has to wait. It is refused if the holder knocks more than 1 s after the claim,
+ * which proves that the holder is alive. It takes over once the holder has been silent for over 8 s.
+ */
 START_TEST(a_rank_replaces_its_dead_self_but_no_live_process)
 {
     const uint8_t *secret = list.secret = (const uint8_t *)"0123456789abcdef";

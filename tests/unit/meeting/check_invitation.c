@@ -1,4 +1,7 @@
-/* Meetings over loopback. The inviter starts a thread for each of its tickets. */
+/*
+ * Forms swarms by invitation over the loopback interface. Each ticket that the inviter issues starts the next guest
+ * on a thread. A card is a site's peer record, and the host "nat" means that a site accepts no connections.
+ */
 #include "core/transport/listener.h"
 #include "runner.h"
 #include "start/meeting/door.h"
@@ -40,7 +43,10 @@ keep_line(void *user, int level, size_t rank, const char *line)
     snprintf(self->log + strlen(self->log), sizeof self->log - strlen(self->log), "%s\n", line);
 }
 
-/* Each question is answered at its second call. */
+/*
+ * The consent callback. It defers its answer until the second call, as a slow user would. It then appends the offer's
+ * seed to `seeds`, which thus records the offers that the site has seen.
+ */
 static p2p_status
 agree(void *user, p2p_swarm *offer, size_t rank, int again)
 {
@@ -176,6 +182,7 @@ refuse_a(void *user, const p2p_card *guest, const char *code, int again)
     return strcmp(guest->name, "a") == 0 ? P2P_EREFUSED : P2P_OK;
 }
 
+/* There is one free place. The inviter rejects guest a, guest b declines the settings, and guest c joins. */
 START_TEST(the_invitation_goes_on_after_each_no)
 {
     inviter.meeting.approve = refuse_a;
@@ -191,6 +198,7 @@ START_TEST(the_invitation_goes_on_after_each_no)
 }
 END_TEST
 
+/* The forged peer record is refused without using up the ticket, so the guest can then join with its real key. */
 START_TEST(a_guest_cannot_show_the_key_of_another)
 {
     guests[0].poses = 1;
@@ -207,6 +215,7 @@ choose_by_endpoints(void *user, p2p_swarm *swarm)
     return p2p_swarm_set(swarm, "seed", p2p_swarm_endpoint(swarm, 1) != NULL ? "3" : "2");
 }
 
+/* The seed changes from 2 to 3 when the guest's endpoint becomes known, so the inviter is asked about both. */
 START_TEST(changed_settings_need_a_new_consent)
 {
     inviter.meeting.choose = choose_by_endpoints;

@@ -1,3 +1,7 @@
+/*
+ * An offer is the text of the settings that an inviter sends to its guests. It must neither reveal the inviter's
+ * paths nor let a malicious inviter make a guest read files or weaken its security.
+ */
 #include "runner.h"
 #include "start/meeting/offer.h"
 
@@ -20,6 +24,7 @@ make(char **text, const char *settings)
 }
 
 static const struct {
+    /* The inviter's settings, the guest's data file, and the guest's resulting `data` setting. */
     const char *inviter, *guest, *result;
 } tables[] = {
     { "shard: own\ndata: csv:label=y,delimiter=tab:/secret/a.csv", "b.csv", "csv:label=y:b.csv" },
@@ -45,7 +50,7 @@ END_TEST
     "<graphml><graph><node id='" a "'/><node id='" b "'/><node id='" c "'/>"                                         \
     "<edge source='" a "' target='" b "'/><edge source='" a "' target='" c "'/></graph></graphml>"
 
-/* The first node of each file is the hub. */
+/* Each file describes a star whose hub is listed first. `sites` has the names of the ranks 0 to 2. */
 static const struct {
     const char *file, *sites[3], *result; /* the topology of the offer, or a part of the error */
 } named_graphs[] = {

@@ -1,4 +1,7 @@
-/* The signed cards of a swarm with seats. */
+/*
+ * Tests dynamic membership. A seat is a rank that may be empty, and a card is a signed peer record that fills or
+ * empties it. `holder` owns the admitting key and occupies seat 0, `founder` occupies seat 1, and two seats are free.
+ */
 #include "core/swarm/seats.h"
 #include "runner.h"
 
@@ -65,6 +68,7 @@ take(const char *line)
     return p2pi_seats_take(member, p2pi_span_of(line));
 }
 
+/* Even the holder of the key can neither empty its own seat nor give the same guest a second one. */
 START_TEST(only_the_admitting_key_signs)
 {
     size_t seat;
@@ -78,6 +82,10 @@ START_TEST(only_the_admitting_key_signs)
 }
 END_TEST
 
+/*
+ * The forgeries are a card signed with another key, a card signed with the right key for another swarm, and copies of
+ * a valid card with one bit flipped.
+ */
 START_TEST(a_forged_card_has_no_effect)
 {
     const p2pi_seat valid = seat_guest(signer, &holder);
@@ -97,6 +105,7 @@ START_TEST(a_forged_card_has_no_effect)
 }
 END_TEST
 
+/* The guest is admitted, removed and admitted again. The highest serial number wins in any order of arrival. */
 START_TEST(an_old_or_repeated_card_has_no_effect)
 {
     const p2pi_seat old = seat_guest(signer, &holder);
@@ -113,7 +122,10 @@ START_TEST(an_old_or_repeated_card_has_no_effect)
 }
 END_TEST
 
-/* The founder in seat 2 moves to seat 1. A member passes on its new record, but not its removal. */
+/*
+ * A site moves from seat 2 to seat 1. `member` receives the new card but not the removal, so it sees the same
+ * endpoint in two seats. Its configuration must still be accepted.
+ */
 START_TEST(a_withheld_card_does_not_prevent_a_restart)
 {
     size_t seat;
@@ -131,7 +143,10 @@ START_TEST(a_withheld_card_does_not_prevent_a_restart)
 }
 END_TEST
 
-/* The file of the cards ends with a line that a crash has cut. */
+/*
+ * A crash has truncated the last line of the cards file. The two removals appended after it must still be read back,
+ * which leaves only the holder.
+ */
 START_TEST(cards_outlast_a_restart)
 {
     char folder[] = "/tmp/p2popt-seats-XXXXXX", path[64], cards[80];

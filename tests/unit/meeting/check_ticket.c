@@ -1,3 +1,8 @@
+/*
+ * Tests the texts used in an invitation. A ticket gives a guest the inviter's address and key, and a secret. A card
+ * is a peer record, "KEY SIGNING-KEY ENDPOINT NAME". People compare two hashes to detect an impostor: the pair code
+ * covers the inviter, one guest and its ticket, and the swarm code covers all members and the settings.
+ */
 #include "core/swarm/card_text.h"
 #include "runner.h"
 #include "start/meeting/base32.h"

@@ -1,4 +1,8 @@
-/* The point for other data predicts like the model, whatever the order, the levels and the scaling of the columns. */
+/*
+ * p2pi_model_point converts a trained model (`before`) into a parameter vector for a problem on another table
+ * (`after`). The predictions must not change, even if the columns have another order, other levels or another
+ * scaling.
+ */
 #include "runner.h"
 
 #include "tables/model/model_point.h"
@@ -101,6 +105,7 @@ static const char *const pairs[][2] = {
     { "mlp:hidden=3", "mlp:hidden=3" },
 };
 
+/* The six features that both tables have are age, dose, and the indicators of Hof, Ulm, f and m. */
 START_TEST(the_point_predicts_like_the_model)
 {
     size_t matched;
@@ -113,6 +118,7 @@ START_TEST(the_point_predicts_like_the_model)
 }
 END_TEST
 
+/* The new label 0 sorts first, so the index of each old class rises by one. */
 START_TEST(a_new_class_moves_the_old_ones)
 {
     size_t matched;
@@ -123,6 +129,7 @@ START_TEST(a_new_class_moves_the_old_ones)
 }
 END_TEST
 
+/* The new table lacks `dose`. The models must agree on a row whose dose is 2.75, the mean in old_table. */
 START_TEST(a_column_that_is_gone_counts_as_its_mean)
 {
     static const char row[] = "age,town,dose,sex\n33,Ulm,2.75,f\n";

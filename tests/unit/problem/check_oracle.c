@@ -152,7 +152,7 @@ START_TEST(labels_are_mapped)
         problem = open_problem(cases[_i].spec, data);
         d = p2p_problem_dim(problem);
         ck_ok(p2p_problem_grad(problem, (p2p_view){ x, d, P2P_F64 }, NULL, 0, (p2p_vec){ g, d, P2P_F64 }));
-        /* At 0 the second row of two classes has the gradient of logistic regression. */
+        /* At 0, the second class of a two-class softmax has the same gradient as logistic regression. */
         reference = open_problem(d == FEATURES ? cases[_i].spec : "logistic", signed_data);
         ck_ok(p2p_problem_grad(reference, (p2p_view){ x, FEATURES, P2P_F64 }, NULL, 0,
                                (p2p_vec){ expected, FEATURES, P2P_F64 }));
@@ -357,7 +357,10 @@ START_TEST(limits_of_losses)
 }
 END_TEST
 
-/* Nodes draw D and c of their own; x* = sum D c / sum D makes the sum of the gradients vanish. */
+/*
+ * Node i has the gradient D_i (x - c_i) with a random diagonal D_i, so the gradients sum to zero at x = sum D_i
+ * c_i / sum D_i. The test reads D_i from the Hessian, and -D_i c_i from the gradient at 0.
+ */
 START_TEST(quadratics_have_their_closed_solution)
 {
     enum { N = 4, D = 6 };

@@ -1,6 +1,6 @@
 /*
- * Without memory: the n-th allocation fails for n = 0, 1, 2, ... until the call succeeds. Each failure is P2P_ENOMEM
- * and leaves nothing behind (which the sanitizers and valgrind see).
+ * Out-of-memory handling: allocations fail from the n-th on, for n = 0, 1, 2, ..., until the call succeeds. Each
+ * failure must return P2P_ENOMEM. The sanitizers and valgrind detect any leaks.
  */
 #include "failing_memory.h"
 #include "runner.h"

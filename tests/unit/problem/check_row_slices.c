@@ -18,6 +18,10 @@ typedef struct {
     size_t slices;
 } sliced_case;
 
+/*
+ * A slice is a range of rows that one thread sums. It needs at least 2^18 multiplications, and a row has STORED of
+ * them (per class, for softmax). Each row count is just above the minimum for its slices, and does not divide evenly.
+ */
 static const sliced_case cases[] = {
     { .spec = "logistic:intercept=yes", .rows = 32771, .classes = 2, .spread = 1, .slices = 4 },
     { .spec = "softmax:intercept=yes", .rows = 4683, .classes = 7, .spread = 2, .slices = 4 },
@@ -85,6 +89,7 @@ START_TEST(slices_add_up_to_the_gradient)
 }
 END_TEST
 
+/* There are enough rows for two slices, but each slice also needs 16 stored entries for each of the 32000 columns. */
 START_TEST(wide_sparse_data_need_no_partial_sums)
 {
     p2p_data *data = data_of(&(sliced_case){ .rows = 16387, .classes = 2, .spread = 1000 });

@@ -1,4 +1,7 @@
-/* Readouts of a random network: each node's own, and what averaging them gains, compressed or not. */
+/*
+ * Tests random vector functional link (RVFL) networks. Their hidden layer is random and fixed, and only the readout
+ * (the linear output layer) is trained. A node's initial point is the best readout for its own rows.
+ */
 #include "runner.h"
 
 #include <p2popt/internal/all.h>
@@ -6,7 +9,7 @@
 
 enum { ROWS = 1600, FEATURES = 12, CLASSES = 6, NODES = 8, HIDDEN = 200, DIM = CLASSES * HIDDEN };
 
-/* Clouds around six points; a fifth of the rows is distributed to nodes. */
+/* Returns one Gaussian cluster for each of the six classes. */
 static p2p_data *
 clouds(void)
 {
@@ -35,7 +38,7 @@ accuracy(p2p_problem *test, const double *w)
     return share;
 }
 
-/* Of the mean of what the compressor makes of all readouts. */
+/* Compresses each node's readout with `spec`, and returns the test accuracy of their mean. */
 static double
 averaged(p2p_problem *test, double (*w)[DIM], const char *spec)
 {
@@ -98,7 +101,7 @@ START_TEST(averages_know_more_than_nodes)
 }
 END_TEST
 
-/* A feature that does not vary says nothing, and neither does the scale of one that does. */
+/* The readout must not change if a feature is scaled and shifted, or if a constant feature gets another value. */
 START_TEST(features_are_scaled_by_their_range)
 {
     const double labels[] = { 0, 1, 0, 1, 1 };
@@ -122,7 +125,10 @@ START_TEST(features_are_scaled_by_their_range)
 }
 END_TEST
 
-/* A node keeps its shard of a file alone, and knows the range of all rows; what sparse rows leave out is 0. */
+/*
+ * A shard is scaled by the range of all rows, counting omitted sparse entries as 0. The readout must therefore be the
+ * same whether the shard is split from an array, split from the whole file, or read on its own.
+ */
 START_TEST(shards_of_a_file_have_the_range_of_all)
 {
     const double labels[] = { 0, 1, 0, 1 }, a[] = { 2, 0, 4, 3, 6, 1, 8, 0 };
@@ -163,7 +169,10 @@ readout_of(const char *spec, p2p_data *data, double w[40])
     p2p_problem_destroy(&problem);
 }
 
-/* The default penalty of a regression is 0 for a table, and 1e-3 for other data. Four rows are too few for the folds. */
+/*
+ * rvfl must choose lambda by cross-validation, instead of taking the default of a regression (0 for a table, and 1e-3
+ * for other data). Four rows are too few for that, so it falls back to lambda = 1.
+ */
 START_TEST(a_node_chooses_lambda_itself)
 {
     const char *path = _i ? "x.csv" : "x.svm";

@@ -1,4 +1,8 @@
-/* Rounds from reports in any order, with nodes that end, fail and get lost. */
+/*
+ * The monitor combines the nodes' reports into statistics for each round and a final result. Reports may arrive in
+ * any order, and nodes may finish or fail. The consensus distance is the Frobenius norm of the iterates minus their
+ * mean.
+ */
 #include "runner.h"
 
 #include <math.h>
@@ -36,6 +40,10 @@ close_monitor(void)
     ck_assert_ptr_null(m);
 }
 
+/*
+ * Reports the iterate (a, b). The three nodes have sent 10, 20 and 30 bits, of which the monitor takes the mean, and
+ * have run for 0, 1 and 2 seconds, of which it takes the maximum.
+ */
 static void
 report(size_t rank, uint32_t round, double a, double b, p2p_end end)
 {
@@ -85,7 +93,10 @@ START_TEST(a_round_is_measured_when_the_last_node_has_reported_it)
 }
 END_TEST
 
-/* The numbers 0 .. n - 1 have the variance (n^2 - 1) / 12. */
+/*
+ * The monitor stores at most 1024 vectors per round, so these nodes must share them. Their first entries 0, ...,
+ * n - 1 have the variance (n^2 - 1) / 12, and the large constant second entry must add nothing to the distance.
+ */
 START_TEST(many_nodes_share_rows)
 {
     const size_t n = 2501;
@@ -169,7 +180,7 @@ START_TEST(the_solution_is_the_mean_of_final_iterates)
 }
 END_TEST
 
-/* The last report of a node that lacks the nodes whose bits are set in `lacking`. */
+/* Sends a node's final report, with the iterate (a, 0). Bit k of `lacking` says that it considers node k absent. */
 static void
 end_without(size_t rank, uint32_t round, double a, p2p_end end, unsigned lacking)
 {
@@ -278,6 +289,7 @@ START_TEST(the_gap_needs_a_solution)
 }
 END_TEST
 
+/* Every node reports round 1 twice with a NaN iterate, but the round must be measured only once. */
 START_TEST(a_diverged_round_stays_closed)
 {
     for (size_t i = 0; i < 2 * NODES; i++)
@@ -286,7 +298,11 @@ START_TEST(a_diverged_round_stays_closed)
 }
 END_TEST
 
-/* Nodes 0 and 1 leave out node 2, which keeps most of its own vector. That does not influence the others. */
+/*
+ * A share is a site's influence on a robust aggregate, and each entry is { rank, { weight, share, clipped, rejected }
+ * }. Nodes 0 and 1 reject node 2. A node's view of itself is ignored, so the sites get 0.5 + 0.1, 0.5 and 0, out of a
+ * total of 1.1.
+ */
 START_TEST(only_other_nodes_decide_on_a_share)
 {
     const p2p_site_share strict[] = { { 0, { 0.25, 0.5, 0, 0 } },

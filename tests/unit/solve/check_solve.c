@@ -118,7 +118,7 @@ START_TEST(shards_by_nodes_have_their_own_optimum)
 }
 END_TEST
 
-/* Conjugate gradients, which large problems need, find the same point as Cholesky's method: 5000 entries. */
+/* With 5000 variables, the solver uses conjugate gradients instead of a Cholesky factorisation. */
 START_TEST(large_problems_are_solved)
 {
     p2p_objective *f = open_objective(NULL, NULL, "quadratic:dim=5000,L=1000", 3);
@@ -130,7 +130,9 @@ START_TEST(large_problems_are_solved)
 }
 END_TEST
 
-/* Where x_k is 0, |g_k| is at most the weight of the 1-norm; elsewhere g_k is -weight sign x_k. An intercept is free.
+/*
+ * Checks the optimality conditions of an L1 penalty, where g is the gradient of the smooth part: |g_k| <= weight, and
+ * g_k = -weight * sign(x_k) unless x_k = 0. The intercept is not penalised, so its weight is 0.
  */
 START_TEST(one_norms_have_their_subgradient)
 {
@@ -163,7 +165,7 @@ START_TEST(one_norms_have_their_subgradient)
 }
 END_TEST
 
-/* Losses with kinks in their slope, a regulariser that is not convex, none at all: the gradient vanishes. */
+/* The cases include losses without a second derivative, a non-convex regulariser, and no regulariser at all. */
 START_TEST(every_problem_has_its_stationary_point)
 {
     static const char *const specs[] = { "least-squares:intercept=yes",

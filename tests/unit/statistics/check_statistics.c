@@ -1,4 +1,7 @@
-/* Plain fits of hard tables. tests/swarm/models.sh compares ordinary ones with R. */
+/*
+ * Plain (unpenalised) regressions on ill-conditioned or separable tables. tests/swarm/models.sh compares the fits of
+ * ordinary tables with R.
+ */
 #include "failing_memory.h"
 #include "runner.h"
 
@@ -8,6 +11,7 @@
 
 /* ---- tables with the columns a, b, c, the text g, and the label y */
 
+/* The coefficients are those of a, b, c, the three levels of g, and the intercept. C and G are indices into them. */
 enum { ROWS = 300, NODES = 3, DIM = 7, C = 2, G = 3 };
 
 static struct row {
@@ -18,7 +22,7 @@ static p2p_objective *objective;
 static double x[2 * DIM];   /* softmax has a score for each class */
 static const char *warning; /* of the last solution */
 
-/* Multiples of 1/1024 stay exact in sums. */
+/* The values are multiples of 1/1024, so that the tests can shift and combine columns without rounding errors. */
 static void
 draw_rows(void)
 {
@@ -118,6 +122,11 @@ END_TEST
 
 typedef enum { ONE_CLASS, COMPLETE, OBLIQUE, QUASI, LEVEL, REFERENCE, DEFECTS } defect;
 
+/*
+ * Relabels a row so that the likelihood has no maximum. The labels are all 0 (ONE_CLASS), determined by one column
+ * (COMPLETE) or by two (OBLIQUE), determined except where c = 0 (QUASI), or all 0 within one level of g, which is
+ * either an ordinary level (LEVEL) or the reference level (REFERENCE).
+ */
 static void
 separate(struct row *r, defect kind)
 {
@@ -162,6 +171,11 @@ START_TEST(only_a_separation_without_a_penalty_gives_a_warning)
 }
 END_TEST
 
+/*
+ * The indicators of g sum to the intercept's column, so a plain fit holds the first level's coefficient at 0 to make
+ * the solution unique. That is unnecessary with a penalty or without an intercept. The gradient must match finite
+ * differences even where that coefficient is not 0.
+ */
 START_TEST(only_plain_fits_have_a_reference_level)
 {
     p2p_problem *problem;

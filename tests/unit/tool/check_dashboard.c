@@ -43,7 +43,10 @@ teardown(void)
     p2p_swarm_destroy(&swarm);
 }
 
-/* In a second, the node does 10 rounds, sends 1000 bytes on each edge, and receives 500. */
+/*
+ * Adds a node's health record at t seconds, in which all its neighbours have the given state. In each second, the
+ * node runs 10 rounds, and sends 1000 bytes and receives 500 on each edge.
+ */
 static void
 record(size_t rank, uint32_t t, p2p_neighbour_state state)
 {
@@ -66,6 +69,7 @@ node(size_t rank)
     return json_array_get(keep(swarm_view_nodes(view)), rank);
 }
 
+/* Returns a member of an edge's array [i, j, state, bit/s from i to j, bit/s from j to i, reason], where i < j. */
 static const json_t *
 edge(size_t which, size_t member)
 {
@@ -74,6 +78,7 @@ edge(size_t which, size_t member)
 
 #define ck_state(rank, name) ck_assert_str_eq(json_string_value(json_object_get(node(rank), "state")), name)
 
+/* A round takes 0.1 s, of which 1/2 is spent on the gradient, 3/8 on encoding and decoding, and the rest waiting. */
 START_TEST(rates_and_times_are_differences)
 {
     record(1, 5, P2P_NEIGHBOUR_LIVE);
@@ -89,6 +94,7 @@ START_TEST(rates_and_times_are_differences)
 }
 END_TEST
 
+/* If a node has no record, or an older one than its neighbour, the neighbour's view determines its state. */
 START_TEST(neighbours_correct_an_outdated_record)
 {
     record(0, 1, P2P_NEIGHBOUR_LIVE);
@@ -142,6 +148,9 @@ END_TEST
 #define REPLY(neighbours) "{\"state\":\"running\",\"rank\":99,\"neighbours\":[" neighbours "]}"
 #define NEIGHBOUR(state) "{\"state\":\"" state "\",\"why\":\"\",\"bytes_out\":1,\"bytes_in\":2}"
 
+/*
+ * A reply must list exactly the expected number of neighbours, with known states. The rank that it claims is ignored.
+ */
 START_TEST(replies_are_checked)
 {
     static const char *const invalid[] = {

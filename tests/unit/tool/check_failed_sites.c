@@ -2,6 +2,10 @@
 #include "run/failed_sites.h"
 #include "runner.h"
 
+/*
+ * Node 2 of 12 is killed before it reports round 5, but a node that lags behind reports it absent from round 3. It
+ * must count as missing only from round 5, until the reported absence ends in round 9.
+ */
 START_TEST(a_slow_witness_does_not_advance_a_kill)
 {
     failed_sites failed;

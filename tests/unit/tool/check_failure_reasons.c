@@ -1,4 +1,7 @@
-/* A reason many nodes were lost for is told once. */
+/*
+ * A reason for which several nodes have failed is printed only once. failure_reasons_take returns the first rank that
+ * gave the same reason, ignoring a prefix such as "node 4: ".
+ */
 #include "run/failure_reasons.h"
 #include "runner.h"
 

@@ -1,4 +1,8 @@
-/* The test of fit against another implementation, and what it promises: level, power, and what shared bits gain. */
+/*
+ * Checks the distributed goodness-of-fit test against a reference implementation, and measures its level and power.
+ * Each user holds one symbol and may send only `bits` bits. The users' `shared` random bits select a map to a smaller
+ * alphabet, whose symbols are called images.
+ */
 #include "gof/gof_domain.h"
 #include "gof/gof_statistic.h"
 #include "runner.h"
@@ -88,8 +92,10 @@ START_TEST(another_implementation_agrees)
 }
 END_TEST
 
-/* How often the uniform distribution is rejected, in 60 tests of users whose pairs of symbols are 1 + lean and 1 - lean
- * as likely. */
+/*
+ * Returns the fraction of 60 tests that reject uniformity at the 5 % level. The symbols come in pairs, whose members
+ * have 1 + lean and 1 - lean times the uniform probability.
+ */
 static double
 rejected(unsigned shared, double lean)
 {
@@ -129,7 +135,10 @@ START_TEST(shared_bits_find_what_users_alone_miss)
 }
 END_TEST
 
-/* Under the null hypothesis, p is uniform. The mean of 60 values is 0.5 with the standard error 0.037; we allow 4. */
+/*
+ * Under the null hypothesis, p is uniform, so the mean of 60 values is 0.5 with a standard error of 0.037. The
+ * tolerance is four standard errors.
+ */
 START_TEST(simulated_p_values_are_even)
 {
     enum { TESTS = 60, USERS = 400, IMAGES = 16 };

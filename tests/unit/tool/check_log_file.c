@@ -1,4 +1,4 @@
-/* The handler of SIGHUP interrupts any code of a node. */
+/* The SIGHUP handler can interrupt any code of a node, so it must preserve errno. */
 #include "operate/log_file.h"
 #include "runner.h"
 

@@ -1,4 +1,4 @@
-/* The tool shows options in the messages of the library. */
+/* The tool replaces the names of settings in the library's messages with its own command-line options. */
 #include "runner.h"
 
 #include "common/option_names.h"

@@ -23,7 +23,7 @@ remove_folder(void)
     unlink("out/result");
     rmdir("out");
     ck_assert_int_eq(chdir("/"), 0);
-    ck_assert_int_eq(rmdir(folder), 0); /* fails if a part was left */
+    ck_assert_int_eq(rmdir(folder), 0); /* fails if a temporary .part file was left */
 }
 
 START_TEST(a_file_appears_when_it_is_committed)
@@ -108,7 +108,7 @@ START_TEST(what_cannot_be_made_is_named)
 }
 END_TEST
 
-/* Root may write anywhere; the file system's nobody may not. */
+/* Root can write to any folder, so a test that runs as root switches to the user `nobody`. */
 START_TEST(a_read_only_folder_is_named)
 {
     const uid_t nobody = 65534, before = geteuid();

@@ -1,4 +1,8 @@
-/* The planner against closed forms, against every possible plan of a small job, and against another implementation. */
+/*
+ * The planner predicts the duration of a training step, and chooses how to group and compress the layers. These tests
+ * compare it with closed forms, exhaustive search and a reference implementation. A layer is { entries, seconds for
+ * its gradient }, and a cost in bytes or seconds is { per message, per entry }.
+ */
 #include "plan/plan_search.h"
 #include "runner.h"
 
@@ -39,6 +43,10 @@ START_TEST(a_ring_moves_a_vector_in_twice_its_share)
 }
 END_TEST
 
+/*
+ * With a single message, everything is sequential: the forward pass, both gradients, encoding, the transfer, decoding
+ * the messages of the three other nodes, and the update.
+ */
 START_TEST(what_does_not_overlap_adds_up)
 {
     const step_layer layers[] = { { 1e6, 0.01 }, { 2e6, 0.02 } };
@@ -52,6 +60,7 @@ START_TEST(what_does_not_overlap_adds_up)
 }
 END_TEST
 
+/* With a limit of 25 entries, the buckets are 5 + 10, 12, 30 (a layer is never split) and 1 + 1. */
 START_TEST(buckets_close_before_they_are_too_large)
 {
     const step_layer layers[] = { { 5, 0 }, { 10, 0 }, { 12, 0 }, { 30, 0 }, { 1, 0 }, { 1, 0 } };
@@ -68,7 +77,10 @@ START_TEST(buckets_close_before_they_are_too_large)
 }
 END_TEST
 
-/* As a node of p2popt does: the gradient, all of the coding, one message of two layers. */
+/*
+ * Like a p2popt node, this job sends both layers in one message, so the latency of 0.005 s counts only once. The
+ * gradient and the update take 0.011 s, and sending and decoding count twice because there are two neighbours.
+ */
 START_TEST(what_travels_together_waits_for_the_network_once)
 {
     const step_layer layers[] = { { 1e6, 0.01 }, { 2e3, 0 } };
@@ -113,6 +125,7 @@ START_TEST(a_payload_of_up_to_4_kib_has_a_short_header)
 }
 END_TEST
 
+/* Sign compression pays at 1 Gbit/s, but at 400 Gbit/s its encoding and decoding take more time than it saves. */
 START_TEST(compression_loses_on_a_fast_link)
 {
     const step_layer layers[] = { { 4.1e6, 7e-4 }, { 16.8e6, 9e-4 }, { 102.8e6, 3e-3 }, { 2.4e6, 3e-3 } };
@@ -177,7 +190,10 @@ START_TEST(grouping_is_near_the_best_of_all)
 }
 END_TEST
 
-/* Three ways for each of seven layers. */
+/*
+ * Each of seven layers is uncompressed, compressed, or compressed on a second thread. The planner must come within 4
+ * % of the best of these 3^7 = 2187 plans.
+ */
 START_TEST(choice_is_near_the_best_of_all)
 {
     const double entries[] = { 1e5, 4e6, 1e5, 2e6, 2e6, 1e5, 1e6 };

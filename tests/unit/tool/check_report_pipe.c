@@ -1,4 +1,4 @@
-/* Records through a pipe: whole, in pieces, and broken. */
+/* Sends reports, log lines and failures through a pipe, as complete, fragmented or malformed records. */
 #include "run/report_pipe.h"
 #include "runner.h"
 
@@ -60,6 +60,7 @@ close_pipe(void)
         close(ends[1]);
 }
 
+/* Appends the available records to `heard`. Returns 1 normally, 0 at the end of the pipe, and -1 for invalid data. */
 static int
 take(void)
 {
@@ -130,7 +131,7 @@ START_TEST(a_report_that_is_cut_is_refused)
     send_report(5, P2P_F64);
     n = read(ends[0], bytes, sizeof bytes);
     ck_assert_int_gt(n, 64);
-    /* The head: kind, number, length. */
+    /* The 16-byte header has a kind, a number and, at offset 8, the length of the rest. */
     memcpy(&length, bytes + 8, sizeof length);
     ck_assert_uint_eq(length, (size_t)n - 16);
     length -= 40;

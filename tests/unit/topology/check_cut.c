@@ -1,4 +1,4 @@
-/* Fewest nodes that cut a graph apart, against every set of nodes of small graphs. */
+/* Minimum vertex cuts, compared with an exhaustive search on small graphs. */
 #include "runner.h"
 #include "topology_helper.h"
 
@@ -7,7 +7,10 @@
 
 enum { NODES = 8, MOST = 5 };
 
-/* Whether the nodes not in the mask are connected; one or none is. */
+/*
+ * Returns whether the graph is connected without the nodes in the bit mask `gone`. An empty graph counts as
+ * connected.
+ */
 static int
 stays_connected(const p2p_topology *t, unsigned gone)
 {
@@ -77,7 +80,10 @@ START_TEST(cuts_are_the_smallest)
 }
 END_TEST
 
-/* The search stops at what was asked for. */
+/*
+ * If there is no cut within the limit, the reported size is the limit plus 1. Cutting the torus takes four nodes, and
+ * cutting the ring takes two that are not adjacent.
+ */
 START_TEST(no_more_is_looked_for_than_asked)
 {
     p2p_topology *t;

@@ -1,10 +1,10 @@
-/* The diameter: exact against all pairs' distances, and a bound that holds. */
+/* The diameter must be exact for small graphs and known shapes, and otherwise a close upper bound. */
 #include "topology_helper.h"
 
 #include <p2popt/internal/topology_details.h>
 #include <stdlib.h>
 
-/* Floyd and Warshall. */
+/* Computes the diameter with the Floyd-Warshall algorithm. */
 static size_t
 plain_diameter(const p2p_topology *t)
 {
@@ -60,7 +60,7 @@ START_TEST(large_diameters_are_known_or_bounded)
     t = topology_of("grid:rows=200", NULL, 20000);
     ck_assert_uint_eq(p2p_topology_diameter(t), 199 + 99);
     p2p_topology_destroy(&t);
-    /* A ring that is not known to be one is the hard case: every node is as far from the others as any. */
+    /* A ring given as an edge list is the hard case, because all its nodes have the same eccentricity. */
     for (size_t i = 0; i < n; i++) {
         ends[2 * i] = (uint32_t)i;
         ends[2 * i + 1] = (uint32_t)((i + 1) % n);

@@ -60,7 +60,10 @@ START_TEST(random_regular_is_regular)
 }
 END_TEST
 
-/* Every pair is an edge as often as p says: the sum over 400 graphs is within five standard deviations. */
+/*
+ * Over 400 graphs, the counts of all edges, of the first pair and of the last pair are binomial. Each must lie within
+ * five standard deviations of its mean.
+ */
 START_TEST(erdos_renyi_has_its_density)
 {
     const double p = 0.3, trials = 400, pairs = 30 * 29 / 2;
@@ -90,7 +93,7 @@ START_TEST(small_world_keeps_its_edges)
         for (size_t u = 0; u < 60; u++)
             for (size_t hop = 1; hop <= 3; hop++)
                 rewired += weight_of(t, u, (u + hop) % 60) == 0;
-        /* About half of 180, less the few that come back: nine deviations of sqrt(180 / 4). */
+        /* About 90 of the 180 edges move. The bounds allow over seven standard deviations of sqrt(180 / 4). */
         ck_assert_msg(rewired > 40 && rewired < 140, "%zu edges were rewired", rewired);
         p2p_topology_destroy(&t);
     }

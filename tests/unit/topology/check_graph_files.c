@@ -86,6 +86,7 @@ START_TEST(edge_lists_are_read)
 }
 END_TEST
 
+/* This header line declares the third column to be mixing weights, which are otherwise used only on request. */
 #define MIXING "# u v w_uv\n"
 
 START_TEST(edge_lists_carry_weights)
@@ -166,6 +167,7 @@ END_TEST
 #define RING "0-1 0-3 1-2 2-3"
 
 static const struct {
+    /* The file's name, the expected edges, the expected name of node 0, and the file's contents. */
     const char *file, *edges, *first_name, *text;
 } of_tools[] = {
     { "g.txt", KITE, "1", "% sym\n1 2 1 99\n1 3 1 99\n2 3 1 99\n3 4 1 99\n4 4 1 99\n" },
@@ -261,6 +263,9 @@ START_TEST(names_that_may_be_split_cause_a_notice)
 }
 END_TEST
 
+/*
+ * The header identifies a NetworkX file, which has one line per node. Splitting "New York" gives one node too many.
+ */
 START_TEST(split_names_of_networkx_are_refused)
 {
     const char *path = put("g.adjlist", "#-c\n# GMT Fri\n# \nNew York Ulm\nUlm\n");
@@ -534,7 +539,9 @@ START_TEST(what_is_written_reads_back)
 }
 END_TEST
 
-/* A diagonal that closing the rows would not give to the bit is written out. */
+/*
+ * A reader normally derives w_ii from the row sum of 1. Here that would change its last bit, so it must be written.
+ */
 START_TEST(odd_diagonals_read_back)
 {
     const double w[] = { 0.7000000000000001, 0.3, 0.3, 0.7 };

@@ -1,4 +1,4 @@
-/* Mixing rules: their formulas, the reference's W, and how they compare. */
+/* Checks the rules for the mixing matrix W against their formulas, each other and the reference implementation. */
 #include "topology_helper.h"
 
 #include <jansson.h>
@@ -6,6 +6,11 @@
 #include <p2popt/internal/topology_details.h>
 #include <stdlib.h>
 
+/*
+ * An edge's weight is 1 / (1 + the larger degree of its ends) by default (Metropolis), and 1 / (1 + the maximum
+ * degree) with max-degree. lazy multiplies the default by 1 - stay. best-constant uses 2 / (the sum of the
+ * Laplacian's smallest nonzero and largest eigenvalues).
+ */
 START_TEST(rules_follow_their_formulas)
 {
     /* Degrees: node 0 has 3, node 1 has 2, nodes 2 and 3 have 2 and 1. */
@@ -30,6 +35,7 @@ START_TEST(rules_follow_their_formulas)
 }
 END_TEST
 
+/* Returns the second largest eigenvalue modulus of W. A smaller value means faster mixing. */
 static double
 modulus(const char *spec, const char *mixing, size_t nodes)
 {
@@ -58,6 +64,7 @@ START_TEST(best_constant_is_best)
 }
 END_TEST
 
+/* The lazy matrix is 0.25 I + 0.75 W, which scales both gap = 1 - lambda_2 and beta = 1 - lambda_n by 0.75. */
 START_TEST(lazy_moves_eigenvalues)
 {
     p2p_topology *t = topology_of(graphs[_i], "metropolis", 24),

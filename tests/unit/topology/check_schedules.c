@@ -1,4 +1,6 @@
-/* Graphs that change with the round, and directed ones: what every node finds of a round fits what the others find.
+/*
+ * Time-varying and directed graphs. Each node computes its own row of a round's mixing matrix W, and the rows must be
+ * consistent. For these graphs, lambda_2 is the factor by which the nodes' disagreement contracts per round.
  */
 #include "topology_helper.h"
 
@@ -15,7 +17,7 @@ static const char *const changing[] = { "one-peer", "matchings", "matchings:(tor
                                         "erdos-renyi:p=0.3,redraw=yes" };
 static const char *const directed[] = { "directed-ring", "directed-exponential" };
 
-/* W of a round as all nodes find it; who says that it sends to whom in sends. */
+/* Assembles a round's W from the rows of all nodes. sends[i][j] is 1 if node i sends to node j in that round. */
 static void
 round_of(const p2p_topology *t, uint32_t round, double W[NODES][NODES], unsigned char sends[NODES][NODES])
 {
@@ -110,7 +112,10 @@ START_TEST(rounds_differ_and_repeat_with_the_seed)
 }
 END_TEST
 
-/* P(edge) = 1 / (a + b - 1) on degrees a and b: 1/3 on a ring, so a node is in a pair in two rounds of three. */
+/*
+ * An edge whose ends have the degrees a and b is chosen with probability 1 / (a + b - 1), which is 1/3 on a ring. A
+ * node therefore has a partner, and the self-weight 0.5, in two rounds out of three.
+ */
 START_TEST(matchings_are_as_dense_as_they_should_be)
 {
     p2p_topology *t = topology_of("matchings:ring", NULL, NODES);
@@ -158,7 +163,7 @@ START_TEST(one_peer_averages_a_power_of_two_exactly)
 }
 END_TEST
 
-/* The second eigenvalue of P for i -> i + 1 with shares 1/2 has modulus cos(pi / n). */
+/* Each node keeps half of its value and sends half to the next, so the second eigenvalue has modulus cos(pi / n). */
 START_TEST(the_factor_of_a_directed_ring_is_its_eigenvalue)
 {
     p2p_topology *t = topology_of("directed-ring", NULL, NODES);
@@ -180,7 +185,10 @@ START_TEST(the_factor_of_drawn_rounds_is_their_mean_square)
     p2p_topology_figures f;
 
     ck_ok(p2p_topology_measure(t, &f));
-    /* On a path the slowest direction of matchings is not a cosine; any other shrinks faster. */
+    /*
+     * x has mean zero. On a path, the cosine only approximates the slowest direction, so it may shrink slightly
+     * faster than reported. On the other graphs, all such directions are equivalent by symmetry.
+     */
     for (size_t i = 0; i < NODES; i++) {
         if (_i == 1)
             x[i] = cos(acos(-1) * ((double)i + 0.5) / NODES);
@@ -251,6 +259,10 @@ START_TEST(files_take_turns)
 }
 END_TEST
 
+/*
+ * W[i][j] is what node i receives from node j. A sender divides its value equally among itself and its successors, of
+ * which node 0 has two and node 2 has one.
+ */
 START_TEST(directed_files_keep_their_directions)
 {
     char a[32], spec[64];

@@ -1,4 +1,4 @@
-/* Generators: the edges they promise, at one node, two nodes and more, and what they refuse. */
+/* Graph generators: their edges and weights, the special cases of one and two nodes, and invalid options. */
 #include "topology_helper.h"
 
 #include "core/topology/generator.h"
@@ -54,7 +54,7 @@ is_generated(const p2p_entry *entry)
            strcmp(entry->name, "periodic") != 0 && strcmp(entry->name, "edges") != 0;
 }
 
-/* Whether mixing rules apply: its weights do not follow from a schedule. */
+/* Returns whether the graph is static and undirected, because mixing rules apply only to such graphs. */
 static int
 is_steady(const p2p_entry *entry)
 {
@@ -173,7 +173,7 @@ START_TEST(specs_are_canonical)
 }
 END_TEST
 
-/* Jumps of half the ring are given from both ends. */
+/* The generator produces the edge between i and i + 8 from both ends. Merging these must not cause a notice. */
 START_TEST(generators_merge_without_a_word)
 {
     p2p_topology *t;
@@ -218,7 +218,7 @@ START_TEST(hash_tells_edges_and_weights)
 
     ck_assert(p2p_topology_hash(ring) != p2p_topology_hash(path));
     ck_assert(p2p_topology_hash(ring) != p2p_topology_hash(lazy));
-    /* The same graph with other numbers is another topology. */
+    /* The 2 x 2 torus is also a ring, but its nodes are numbered differently. */
     ck_assert(p2p_topology_hash(ring) != p2p_topology_hash(again));
     /* The fingerprint must be the same on every machine. */
     ck_assert_uint_eq(p2p_topology_hash(ring), UINT64_C(0x9536ae5a84a0dae1));

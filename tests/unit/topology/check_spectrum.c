@@ -1,4 +1,8 @@
-/* Eigenvalues of W from LAPACK and Lanczos, compared with closed forms and independently computed values. */
+/*
+ * Eigenvalues of the mixing matrix W from LAPACK and Lanczos, compared with closed forms and independently computed
+ * values. gap is 1 - lambda_2, and beta is 1 - lambda_n. The closed forms are eigenvalues of the graph's Laplacian
+ * times the common edge weight, 1 / (1 + the maximum degree).
+ */
 #include "topology_helper.h"
 
 #include <math.h>
@@ -16,7 +20,7 @@ measure(const char *spec, const char *mixing, size_t nodes)
     return f;
 }
 
-/* A ring that the library does not know to be one. */
+/* Builds a ring from an edge list, so that the library cannot use its closed form for the eigenvalues. */
 static p2p_topology_figures
 measure_ring_edges(size_t nodes)
 {
@@ -70,7 +74,7 @@ START_TEST(lapack_finds_the_ring)
 }
 END_TEST
 
-/* A gap of 1e-6 against a spectrum of width 4/3, relative to itself. */
+/* The gap is only about 1e-6 in a spectrum of width 4/3, but must still have eight correct digits. */
 START_TEST(lanczos_finds_a_long_ring)
 {
     p2p_topology_figures f = measure_ring_edges(4000);
@@ -155,6 +159,7 @@ START_TEST(sample_graphs_match_the_reference_values)
 }
 END_TEST
 
+/* A caller built with an older header passes a smaller struct, and nothing beyond its `size` may be written. */
 START_TEST(graph_properties_are_truncated_to_the_struct_size)
 {
     p2p_topology_figures f = { .gap = -1 };

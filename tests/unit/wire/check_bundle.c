@@ -40,7 +40,10 @@ START_TEST(messages_read_back_in_order)
 }
 END_TEST
 
-/* A length of 0, one that leaves no last message, one beyond the end, an endless one, and a bundle that is too long. */
+/*
+ * Each frame starts with the marker 1 and a length. The length is 0, leaves no bytes for a last message, exceeds the
+ * frame, or is an unterminated varint; the fifth frame is too long. Each must be returned whole, as one message.
+ */
 START_TEST(an_invalid_prefix_stays_in_its_message)
 {
     static const uint8_t bytes[][P2PI_BUNDLE_MAX + 1] = {

@@ -1,4 +1,7 @@
-/* The handshake's fields: differences are named, and a list that is none is refused. */
+/*
+ * A hello is the handshake message, with a node's settings and the hashes of its column names. Comparing two hellos
+ * must name the first difference, and refuse malformed ones.
+ */
 #include "core/wire/hello.h"
 #include "runner.h"
 
@@ -111,6 +114,9 @@ START_TEST(other_fields_are_named)
 }
 END_TEST
 
+/*
+ * The first column is the label. Only hashes are sent, so node 2 can name a column of node 5 only if it has it too.
+ */
 START_TEST(the_first_other_column_is_named)
 {
     static const char *const ours[] = { "price", "rooms", "area", "age" };
@@ -128,7 +134,7 @@ START_TEST(the_first_other_column_is_named)
 }
 END_TEST
 
-/* Files without names, and with shard=own:features=N files that end earlier. */
+/* A file may have no column names or, with shard=own:features=N, fewer columns. Only the common ones are compared. */
 START_TEST(columns_may_be_unknown)
 {
     static const char *const names[] = { "price", "rooms", "area" };
@@ -141,6 +147,7 @@ START_TEST(columns_may_be_unknown)
 }
 END_TEST
 
+/* A hello has at most 1000 column hashes, and the last one covers all columns from index 999 on. */
 START_TEST(many_columns_share_the_last_hash)
 {
     enum { COLUMNS = 20000 };
@@ -192,7 +199,7 @@ START_TEST(every_cut_is_refused)
 }
 END_TEST
 
-/* Flip each byte to each of some values: the result is refused or a difference, never accepted. */
+/* Changing any byte must make the hello either malformed or different from the original. */
 START_TEST(every_changed_byte_is_noticed)
 {
     static const uint8_t flips[] = { 1, 0x80, 0xff };
@@ -231,7 +238,10 @@ START_TEST(long_values_are_refused)
 }
 END_TEST
 
-/* The text is the first eight bytes of BLAKE2b-128 of 64 little-endian draws. */
+/*
+ * Nodes compare a hash of 64 normal random numbers to detect maths libraries that round differently. It consists of
+ * the first eight bytes of their BLAKE2b-128 hash, read as a little-endian integer.
+ */
 START_TEST(draws_are_hashed)
 {
     p2p_random r = p2p_random_open(0, 0, 0, P2P_STREAM_INIT);

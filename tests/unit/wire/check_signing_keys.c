@@ -9,6 +9,7 @@
 static p2p_identity identity;
 static uint8_t secret[P2PI_SIGNING_SECRET], public_key[P2PI_SIGNING_PUBLIC];
 
+/* Forty '0' characters are the Z85 encoding of a key of 32 zero bytes. */
 static void
 setup(void)
 {
