@@ -128,7 +128,7 @@ encode(point *p)
     return st;
 }
 
-/* A format with a short range may refuse tiny or large numbers: then only the message matters. */
+/* Returns whether x was encoded. The only permitted failure is that large numbers do not fit the wire format. */
 static int
 encodes(point *p, int kind)
 {
@@ -183,6 +183,7 @@ decode_both_ways(size_t spec, size_t dim, p2p_dtype type)
     p2p_compressor_destroy(&p.c);
 }
 
+/* A message must survive framing and unframing unchanged, and decode to a finite vector. */
 START_TEST(messages_decode_both_ways)
 {
     each_shape(_i, decode_both_ways);
@@ -245,11 +246,12 @@ START_TEST(same_seed_same_bytes)
 }
 END_TEST
 
+/* Changing the round (i = 0), the node (1) or the slot (2) must change the message of a random compressor. */
 START_TEST(other_nodes_and_rounds_draw_other_numbers)
 {
     point p = open_point((size_t)_i, MOST, P2P_F64);
-    enum { TRIES = 20 }; /* some draw one of few levels */
-    /* Shared draws: a linear map, or directions; the support of a sparse message is a node's own. */
+    enum { TRIES = 20 }; /* with few possible messages, two draws can coincide */
+    /* All nodes draw the same linear map or directions, but other sparsifiers draw their indices per node. */
     int shared = (p.traits & P2P_LINEAR) || ((p.traits & P2P_SHARED) && !(p.traits & P2P_SPARSE));
     size_t len;
 
@@ -479,8 +481,10 @@ START_TEST(errors_keep_to_the_constants)
 }
 END_TEST
 
-/* The mean over 10^4 rounds of one run, whose seed stays the same, is x within 5 standard errors. A coordinate that does
- * not vary is exact. The mean error is at most omega ||x||^2. */
+/*
+ * The mean over 10^4 rounds of one run, whose seed stays the same, is x within 5 standard errors. A coordinate that
+ * does not vary is exact. The mean error is at most omega ||x||^2.
+ */
 static void
 measure_bias(size_t spec, int kind)
 {

@@ -1,8 +1,8 @@
 /*
- * The bytes of every compressor, as they always were: whatever the compiler, the optimisation and the instructions of
- * the processor. What needs the mathematical library or LAPACK, whose last bits differ between machines, is left out.
+ * Compares hashes of every compressor's messages with recorded ones, so that the bytes cannot depend on the compiler
+ * or the processor. Compressors that use libm or LAPACK are left out, because their last bits vary between machines.
  *
- * After messages changed on purpose, in the build folder:
+ * After an intended change of the messages, record them again in the build folder:
  *
  *     DIGESTS=print CK_RUN_SUITE=message_digests ./check_contract_compressors | grep '^{' \
  *         >../../tests/contract/message_digests.inc
@@ -28,7 +28,7 @@ static const struct {
 #include "message_digests.inc"
 };
 
-/* Multiples of 2^-25 below 2 in magnitude, some of them 0, over some powers of two. */
+/* Fills x with reproducible values below 16 in magnitude. Every 17th is 0. */
 static void
 fill(p2p_vec x)
 {

@@ -1,4 +1,4 @@
-/* The compressors that contract tests and the fuzz target run: every registered one, and combinations worth trying. */
+/* The compressors that contract tests and fuzzing use: every registered one, and combinations worth trying. */
 #ifndef COMPRESSOR_SPECS_H
 #define COMPRESSOR_SPECS_H
 

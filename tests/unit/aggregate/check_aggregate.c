@@ -1,4 +1,7 @@
-/* The public face: specs, shapes, weights, memory; and the main of the module's tests. */
+/*
+ * The public interface of aggregators ("rules"): specs, arguments, weights and state. cloud_new(count, dim, type,
+ * seed) draws similar vectors, and cloud_attack(&c, n, offset) shifts the last n of them.
+ */
 #include "runner.h"
 
 #include "cloud.h"
@@ -169,6 +172,7 @@ START_TEST(wrong_calls_are_refused)
 }
 END_TEST
 
+/* A server's rule gives the same result whether row 0 is its own or a received vector. nna needs an own vector. */
 START_TEST(a_hub_rule_needs_no_own_vector)
 {
     cloud c = cloud_new(9, 5, P2P_F64, 1);

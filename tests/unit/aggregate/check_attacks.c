@@ -1,6 +1,7 @@
 /*
- * Rules against attacks, in whole runs on quadratics f_i(x) = 1/2 sum_k D_k (x_k - c_ik)^2: gradients at a hub,
- * iterates in gossip. What is asserted is what robustness promises; the mean is run beside each rule for comparison.
+ * Robust aggregators ("rules") under attack, in whole runs on f_i(x) = 1/2 sum_k D_k (x_k - c_ik)^2. Either a server
+ * (hub) aggregates gradients, or gossiping nodes aggregate iterates. The errors are compared with those of the plain
+ * mean, by empirical factors.
  */
 #include "runner.h"
 
@@ -91,7 +92,9 @@ noise_of(size_t node, uint32_t round)
     return noise[round][node];
 }
 
-/* Momentum 0.9 of gradients with noise, aggregated at a hub that holds no data; error of the last iterate. */
+/*
+ * Runs SGD with momentum on 15 workers, 3 of which attack, and a hub without data. Returns the final relative error.
+ */
 static double
 run_hub(const char *spec, const char *attack_spec)
 {
@@ -144,7 +147,7 @@ static const char *const hub_rules[] = {
     "nnm|trimmed-mean:f=3", "nnm:f=3|median", "bucketing|geomed", "centered-clip", "arc:f=3|trimmed-mean:f=3",
 };
 static const char *const strong[] = { "sign-flip:scale=5", "noise:sigma=30", "ipm:eps=10", "shift:offset=20" };
-/* The last two are refused before any rule. */
+/* The last two attacks produce invalid vectors, which are discarded before the rule is applied. */
 static const char *const weak[] = { "alie", "ipm:eps=0.5", "mimic", "zero", "bit-flip", "nan:kind=-inf" };
 
 START_TEST(strong_attacks_at_a_hub_break_the_mean_alone)
@@ -319,7 +322,11 @@ START_TEST(far_attackers_do_not_cost_nna_and_ios_accuracy)
 }
 END_TEST
 
-/* The honest mean is (2, 0). The receiver has the first vector, and does not get the last one. */
+/*
+ * The attack moves half as far from a centre as the farthest honest vector that the receiver gets. In gossip, the
+ * centre is the receiver's (0, 0), that distance is 1, and the direction leads from the optimum to the honest mean
+ * (2, 0). For gradients, the centre is that mean, the distance is 3, and the direction is optimum - model.
+ */
 START_TEST(drift_pushes_away_from_the_optimum)
 {
     static const double honest[3][DIM] = { { 0, 0 }, { 1, 0 }, { 5, 0 } }, optimum[DIM] = { 2, -7 };
@@ -342,6 +349,7 @@ START_TEST(drift_pushes_away_from_the_optimum)
 }
 END_TEST
 
+/* These attacks act on the data or on the delivery of messages, so applying them to a vector only copies it. */
 START_TEST(attacks_at_other_places_keep_the_vector)
 {
     static const char *const specs[] = { "label-flip", "replay", "stop" };

@@ -1,4 +1,8 @@
-/* The column preconditioner, and the second length of cgc. */
+/*
+ * The robust preconditioner M, built from the second moments of the sites' feature columns. Comparative gradient
+ * clipping (cgc) limits both the Euclidean length of a gradient and its "second length" sqrt(g' M^-1 g). Forged
+ * moments must not make any direction cheaper, that is, shorter in this norm.
+ */
 #include "runner.h"
 
 #include "core/aggregate/aggregator_family.h"
@@ -11,7 +15,11 @@ Suite *column_precond_suite(void);
 
 enum { WIDTH = 3, MOMENTS = 6, SITES = 7 };
 
-/* The first two columns are almost equal. The eigenvalues are 1.99, 0.01 and 1, and the floor is 0.01. */
+/*
+ * The lower triangle of the moments of three columns, of which the first two are almost equal. `axes` are its
+ * eigenvectors, with the eigenvalues 1.99, 0.01 and 1. M adds 0.01 to each, so a squared length is
+ * |axis|^2 / (eigenvalue + 0.01).
+ */
 static const double honest[MOMENTS] = { 1, 0.99, 1, 0, 0, 1 };
 static const double axes[WIDTH][WIDTH] = { { 1, 1, 0 }, { 1, -1, 0 }, { 0, 0, 1 } };
 static const double squared_lengths[WIDTH] = { 2 / 2.0, 2 / 0.02, 1 / 1.01 };
@@ -19,7 +27,7 @@ static const double squared_lengths[WIDTH] = { 2 / 2.0, 2 / 0.02, 1 / 1.01 };
 static double whitener[WIDTH * WIDTH];
 static p2pi_column_precond precond = { .features = 2, .classes = 1, .has_intercept = true, .whitener = whitener };
 
-/* The sites from `first` on have the lie, f of them. */
+/* Computes the preconditioner when f sites, starting at `first`, report `lie` instead of the honest moments. */
 static void
 find_with(const double *lie, size_t first, size_t f)
 {
@@ -44,7 +52,10 @@ START_TEST(honest_sites_get_their_own_preconditioner)
 }
 END_TEST
 
-/* Missing moments count as 0, so the honest ones keep at least 3 of 5 parts. */
+/*
+ * No length may shrink. It may grow a little, because up to 2 of the 5 matrices in a mean can be forged or count as
+ * 0.
+ */
 static void
 expect_honest_costs(void)
 {
@@ -149,7 +160,11 @@ START_TEST(the_number_of_sets_has_a_limit)
 }
 END_TEST
 
-/* The squared plain lengths are 2, 2, 0.5 and 8, and the squared second lengths 1, 1, 25 and 4. */
+/*
+ * The squared plain lengths are 2, 2, 0.5 and 8, and the squared second lengths 1, 1, 25 and 4. In each norm, the
+ * longest vector is cut to the next: the last by sqrt(2 / 8) = 0.5, and the third by sqrt(4 / 25) = 0.4. The first
+ * two cancel.
+ */
 START_TEST(a_gradient_takes_the_smaller_of_its_two_factors)
 {
     static const double v[][WIDTH] = { { 1, 1, 0 }, { -1, -1, 0 }, { 0.5, -0.5, 0 }, { 2, 2, 0 } };
@@ -169,7 +184,10 @@ START_TEST(a_gradient_takes_the_smaller_of_its_two_factors)
 }
 END_TEST
 
-/* The honest vectors agree, and are long. */
+/*
+ * The common entry 9 must not count towards the lengths. At the result (z, -z, 9), the pull 3 z of the honest vectors
+ * balances that of the last one, whose second length is clipped to that of the first two.
+ */
 START_TEST(the_centred_rule_measures_both_lengths_from_its_result)
 {
     static const double v[][WIDTH] = { { 1, 1, 9 }, { -1, -1, 9 }, { 0, 0, 9 }, { 0.9, -0.9, 9 } };

@@ -1,4 +1,7 @@
-/* The kernels and the shortcuts of rules against plain loops that follow the definitions. */
+/*
+ * The optimised kernels of the aggregators, against plain loops that follow the definitions. A column holds one
+ * coordinate of all vectors. A cloud is a set of similar vectors, and cloud_attack(&c, n, offset) shifts its last n.
+ */
 #include "runner.h"
 
 #include "cloud.h"
@@ -53,6 +56,7 @@ START_TEST(columns_are_sorted_whatever_their_number)
 }
 END_TEST
 
+/* Trimming removes -1 and one 1, which leaves four zeros and a 1. */
 START_TEST(equal_values_and_both_zeros_are_sorted)
 {
     static const double value[] = { 0.0, -0.0, 1, -0.0, 1, 0.0, -1 };
@@ -153,7 +157,9 @@ weiszfeld(const cloud *c, int iters, double nu, double *z)
     }
 }
 
-/* Clouds that are hard for products: attackers very far away, and a vector that most others equal. */
+/*
+ * Kinds 1 to 3 are ill-conditioned for a computation from inner products: very distant attackers, or equal vectors.
+ */
 static cloud
 hard_cloud(int kind, p2p_dtype type)
 {
@@ -206,7 +212,7 @@ START_TEST(squares_that_overflow_are_far_away)
 }
 END_TEST
 
-/* Pairs say nothing of vectors that are too large and equal. */
+/* All vectors have the same invalid entry, so these rules cannot rely on their pairwise distances to detect it. */
 START_TEST(vectors_too_large_to_square_are_refused_though_equal)
 {
     static const char *const spec[] = { "krum", "geomed", "caf", "mda", "nnm|median" };

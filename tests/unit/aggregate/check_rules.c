@@ -1,4 +1,8 @@
-/* What holds for every rule in the registry, on both types and at dimensions around the edges of blocks. */
+/*
+ * Properties of every registered aggregator ("rule"), in both precisions and at dimensions around the kernels' block
+ * sizes. A cloud has vectors about 0.1 from a common centre, with uneven weights. Row 0 is the node's own, and
+ * cloud_attack(&c, n, offset) adds the offset to every entry of the last n rows.
+ */
 #include "runner.h"
 
 #include "cloud.h"
@@ -35,8 +39,8 @@ is(const char *spec, const char *name)
 }
 
 /*
- * Bucketing groups indices. Ties are common in two rules, and go to the lower index: of two vectors nearest to each
- * other in Krum's last picks for Bulyan, of choices that share their farthest pair for MDA.
+ * Bucketing groups vectors by index. Bulyan and MDA break ties by index, and ties are common: between mutual nearest
+ * neighbours in Bulyan's last Krum selections, and between MDA's subsets that share their farthest pair.
  */
 static int
 order_matters(const char *spec)
@@ -152,6 +156,10 @@ apply_without(const cloud *c, size_t rule, size_t gone, double *z)
     cloud_apply(&rest, cloud_spec(rule, ATTACKERS - 1), z);
 }
 
+/*
+ * One row has an entry that is not finite, or whose square overflows. The result must be that of the other rows.
+ * Senders are numbered without the node's own row, hence gone - 1.
+ */
 START_TEST(what_is_no_number_is_refused_and_its_sender_named)
 {
     static const double poison[] = { NAN, INFINITY, -INFINITY, 1e20 };
@@ -266,6 +274,7 @@ least_neighbours(const char *spec)
     return count + 1;
 }
 
+/* Most rules need 2 f + 1 vectors, Krum 2 f + 3 and Bulyan 4 f + 3. The table leaves out the node's own vector. */
 START_TEST(too_few_vectors_are_refused_with_the_breakdown_point)
 {
     static const struct {
@@ -309,6 +318,7 @@ answer_size(const void *param, const p2p_aggregator_input *in, p2p_vec z)
     p2p_vec_fill(z, (double)in->size);
 }
 
+/* The table has an extra member that is 0. The callback returns the size of the input structure that it was given. */
 START_TEST(a_vtable_from_a_newer_application_is_accepted)
 {
     static struct {

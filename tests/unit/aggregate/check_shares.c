@@ -1,4 +1,7 @@
-/* The shares that rules report: they must be the coefficients of the vectors in the result. */
+/*
+ * What an aggregator ("rule") reports about each input vector: its share (mean coefficient in the result), whether it
+ * was clipped, and the fraction of its coordinates that were rejected. Index 0 is the node's own vector.
+ */
 #include "runner.h"
 
 #include "cloud.h"
@@ -22,7 +25,10 @@ shares_of(const cloud *c, const char *spec, double *z, p2p_share *shares)
     p2p_aggregator_destroy(&rule);
 }
 
-/* With one coordinate, this also holds for the rules that sort. A shortened row has no such coefficient. */
+/*
+ * The result is the sum of share times vector. In one dimension, that holds even for coordinate-wise rules such as
+ * the median. It does not hold if a vector was clipped, or for cgc, whose shares measure lengths.
+ */
 START_TEST(the_shares_give_the_result)
 {
     cloud c = cloud_new(9, 1, P2P_F64, 5 + (unsigned)_i);
@@ -98,6 +104,10 @@ START_TEST(a_shortened_vector_keeps_its_share)
 }
 END_TEST
 
+/*
+ * The NaN vector is refused and counts as one attacker, so two of the other four values remain in each coordinate. In
+ * the first, all four tie and are each half kept. In the second, 5 and 6 are kept. `kept` is the mean of both.
+ */
 START_TEST(equal_values_share_their_places_and_refused_vectors_keep_theirs)
 {
     static const double v[5][2] = { { 1, 0 }, { NAN, 0 }, { 1, 5 }, { 1, 6 }, { 1, 7 } };
@@ -119,7 +129,10 @@ START_TEST(equal_values_share_their_places_and_refused_vectors_keep_theirs)
 }
 END_TEST
 
-/* Row 0 is the median in a tenth of the coordinates, and they are all at the end. */
+/*
+ * Row 0 is the median in a tenth of the coordinates, and they are all at the end. A round examines only a sample, so
+ * the mean share is 0.1 only if the samples cover the vector.
+ */
 START_TEST(the_rounds_examine_all_coordinates)
 {
     enum { DIM = 160 };
@@ -166,7 +179,10 @@ START_TEST(a_custom_aggregator_has_unknown_shares)
 }
 END_TEST
 
-/* Lengths 5, 1, 2 and 50. The weight 0.7 is cut to a third of all. */
+/*
+ * The last vector is cut from the length 50 to the next longest, 5, and becomes (-3, 4). The weight 0.7 is limited to
+ * 1/3, which leaves 2/9 for each of the others.
+ */
 START_TEST(cgc_clips_the_longest_vector_and_limits_the_weights)
 {
     static const double v[][2] = { { 3, 4 }, { 1, 0 }, { 0, -2 }, { -30, 40 } }, weights[] = { 0.7, 0.1, 0.1, 0.1 };
@@ -184,7 +200,10 @@ START_TEST(cgc_clips_the_longest_vector_and_limits_the_weights)
 }
 END_TEST
 
-/* The small site has the longest vector. The products of weight and length are 0.3, 0.6, 1 and 2.4. */
+/*
+ * The longest vector, 10, is cut to 8. The products of weight and length are 0.3, 0.6, 1 and 2.4, so the last
+ * vector's contribution is cut to -1.
+ */
 START_TEST(cgc_cuts_weight_times_length)
 {
     static const double v[] = { 1, 2, 10, -8 }, weights[] = { 0.3, 0.3, 0.1, 0.3 };

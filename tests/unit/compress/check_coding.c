@@ -1,4 +1,6 @@
-/* The lossless stage on random lists: what is written is read back, has the promised size, and is refused when cut.
+/*
+ * The lossless codes: data survive a round trip, have the predicted size, and are refused if truncated. A section is
+ * the part of a message that holds either the indices or the quantised values (symbols).
  */
 #include "runner.h"
 
@@ -92,7 +94,10 @@ START_TEST(integer_codes_read_back)
 }
 END_TEST
 
-/* Geometric, with some that are far too long for four in a word. */
+/*
+ * Writing a whole list must give the same bytes as writing each code. Every hundredth value is large, so that four
+ * codes no longer fit into one word.
+ */
 START_TEST(lists_of_rice_codes_are_one_after_the_other)
 {
     enum { LIMIT = 1 << 20 };
@@ -225,6 +230,7 @@ START_TEST(index_sections_read_back)
 }
 END_TEST
 
+/* The indices span almost 32 bits, and the predicted size must still be exact. A bitmap would not fit the buffer. */
 START_TEST(sizes_count_wide_gaps)
 {
     enum { K = 1500 };
@@ -241,7 +247,7 @@ START_TEST(sizes_count_wide_gaps)
 }
 END_TEST
 
-/* Geometric symbols, from nearly all zero to wide. */
+/* Fills `list` with geometrically distributed symbols below `limit`, and returns their number. */
 static size_t
 draw_symbols(uint32_t seed, uint32_t limit)
 {
@@ -330,6 +336,7 @@ START_TEST(huffman_lengths_stop_at_15)
 }
 END_TEST
 
+/* Code lengths are valid if the sum of 2^-length is 1, or if a single symbol has the length 1. 0 means unused. */
 START_TEST(incomplete_huffman_codes_are_refused)
 {
     static const uint8_t bad[][4] = {
@@ -348,7 +355,10 @@ END_TEST
 
 START_TEST(false_tables_are_refused)
 {
-    /* mode, then bytes that look like the start of a section of 4 symbols */
+    /*
+     * Malformed sections of 4 symbols. The first byte selects the code: 1 fixed width, 2 gamma, 4 Rice, 5 Huffman, 6
+     * range, 7 trits, 8 trits with runs. Any parameter or table follows, and then the code words.
+     */
     static const struct {
         const char *bytes;
         size_t len;
@@ -399,7 +409,10 @@ START_TEST(runs_of_trits_are_shortened)
 }
 END_TEST
 
-/* All patterns of 8 symbols are repeated, and may be followed by zeros. */
+/*
+ * Bits 1 to 8 of `pattern` mark the nonzero symbols, which repeat up to entry 600 or, with bit 0, to the end. The
+ * bound must often be within two bytes, so that a trivial one would fail.
+ */
 START_TEST(no_index_code_is_shorter_than_its_lower_bound)
 {
     enum { DIM = 1100 };

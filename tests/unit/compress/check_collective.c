@@ -1,4 +1,8 @@
-/* Collective execution gives all nodes one vector: the mean of what each would have sent alone. */
+/*
+ * Compressors in an all-reduce. In each stage, every node emits a buffer, the buffers are reduced without decoding,
+ * and every node absorbs the result. All must finish with the mean of what their separate messages would decode to.
+ * The residual is the part of a node's vector that compression has lost.
+ */
 #include "collective_round.h"
 #include "runner.h"
 
@@ -125,7 +129,10 @@ START_TEST(others_have_messages_only)
 }
 END_TEST
 
-/* The memory drains at the rate beta, so a whole x in it would be applied 1 / beta times. */
+/*
+ * The node emits, but never absorbs a result, so its error memory must hold beta x. The memory drains at the rate
+ * beta, so a whole x in it would be applied 1 / beta times.
+ */
 START_TEST(a_lost_all_reduce_of_clt_counts_as_nothing_sent)
 {
     const p2p_shape shape = { D, P2P_F64, NODES };
@@ -185,7 +192,10 @@ static const char *const staged[] = {
 };
 enum { STAGED = sizeof staged / sizeof *staged };
 
-/* Every node ends with the same bits: the mean of what each has sent of its own, in every round. */
+/*
+ * All nodes get bitwise the same result, the mean of input minus residual. For clt, the mean is checked only in round
+ * 0, because it later adds its error memory to the input.
+ */
 START_TEST(stages_end_in_the_mean_of_what_was_sent)
 {
     p2p_dtype type = _i % 2 ? P2P_F64 : P2P_F32;
@@ -223,7 +233,7 @@ START_TEST(stages_end_in_the_mean_of_what_was_sent)
 }
 END_TEST
 
-/* memory=own, clt: the compression error of a node refers to its own message. */
+/* The error memory of these compressors, their first state vector, must equal the node's own residual. */
 START_TEST(own_memory_is_what_was_left)
 {
     static const char *const specs[] = { "powersgd:rank=3,memory=own", "powersgd+:rank=2,tau=2,memory=own",
@@ -255,7 +265,7 @@ START_TEST(own_memory_is_what_was_left)
 }
 END_TEST
 
-/* The second exchange of a sketch: exact means at the heavy hitters. */
+/* With second=1, the sketch only selects the k largest entries, whose exact values are then averaged. */
 START_TEST(a_second_exchange_is_exact)
 {
     p2p_shape shape = { D, P2P_F64, NODES };
@@ -287,7 +297,7 @@ START_TEST(a_second_exchange_is_exact)
 }
 END_TEST
 
-/* Sums of integers have no rounding: the mean of vectors on a grid is exact, whatever the order. */
+/* Each vector has at most 30 nonzero entries, which top-k keeps. lhc adds them as integers, so the mean is exact. */
 START_TEST(lhc_loses_nothing)
 {
     p2p_shape shape = { D, P2P_F32, NODES };
@@ -399,7 +409,10 @@ START_TEST(impossible_stages_are_refused)
 }
 END_TEST
 
-/* A node is among those whose largest norm and smallest scales come back. */
+/*
+ * multiscale first reduces the largest norm, and then the smallest scale of each entry. The node has contributed to
+ * both, so it refuses a maximum below its own value or a minimum above it.
+ */
 START_TEST(extremes_without_this_node_are_refused)
 {
     p2p_shape shape = { D, P2P_F64, NODES };
@@ -415,14 +428,16 @@ START_TEST(extremes_without_this_node_are_refused)
     ck_fails(p2pi_collective_absorb(c, 0, &env, buffers[1]), P2P_EPROTO, "the largest norm is 0: expected");
     ck_ok(p2pi_collective_absorb(c, 0, &env, buffers[0]));
     ck_ok(p2pi_collective_emit(c, 1, (p2p_view){ x[0], D, P2P_F64 }, &env, buffers[0]));
-    /* Of three scales, the last for every entry: the largest of them are too large for it. */
+    /* 0xAA sets every 2-bit field to the last scale, 2, for which the node's largest entries are too large. */
     memset(buffers[1], 0xAA, sizeof buffers[1]);
     ck_fails(p2pi_collective_absorb(c, 1, &env, buffers[1]), P2P_EPROTO, "the smallest scale of an entry is 2");
     p2p_compressor_destroy(&c);
 }
 END_TEST
 
-/* Maxima and minima, for schemes that agree on a scale first. */
+/*
+ * Maxima and minima, for schemes that agree on a scale first. With largest = 15, each hexadecimal digit is one field.
+ */
 START_TEST(maxima_and_minima)
 {
     static const p2pi_reduction ops[] = { P2PI_REDUCE_MAX, P2PI_REDUCE_MIN };

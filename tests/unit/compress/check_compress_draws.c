@@ -1,4 +1,6 @@
-/* Subsets are the tail of the stream's permutation, dithers are the words that the rules name. */
+/*
+ * How compressors derive random subsets and dithers (the uniform numbers of stochastic rounding) from their streams.
+ */
 #include "runner.h"
 
 #include "core/compress/compress_draws.h"
@@ -13,6 +15,10 @@ ascending(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
+/*
+ * A subset is the sorted last k entries of the stream's permutation. The stream number is P2P_STREAM_COMPRESS
+ * (2) + 16 * component (1) + 256 * slot (2).
+ */
 START_TEST(subsets_are_tails_of_permutations)
 {
     static const size_t dims[] = { 1, 2, 63, 64, 65, 500 };
@@ -39,6 +45,9 @@ START_TEST(subsets_are_tails_of_permutations)
 }
 END_TEST
 
+/*
+ * A 24-bit dither is the top of a random word. Narrower ones share a word, and lie in the middle of their intervals.
+ */
 START_TEST(dithers_take_parts_of_words)
 {
     static const unsigned widths[] = { 24, 16, 8 };

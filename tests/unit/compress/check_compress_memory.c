@@ -1,6 +1,6 @@
 /*
- * Without memory: opening fails cleanly at every allocation, and a compressor once opened needs no more, whatever it
- * encodes or is sent. Other compressors may overwrite its scratch arrays between two calls.
+ * Opening a compressor fails cleanly at every allocation, and an open one allocates nothing. Other compressors may
+ * overwrite its scratch arrays between two calls. A lean message is one without a frame header.
  */
 #include "compressor_specs.h"
 #include "core/compress/layered_spec.h"

@@ -1,4 +1,4 @@
-/* The public functions: constants, bits as papers count, memory, the zero rule, arguments that do not fit. */
+/* The public compressor functions: constants, nominal sizes, error feedback, zero vectors and invalid arguments. */
 #include "runner.h"
 
 #include <math.h>
@@ -53,6 +53,12 @@ encode(p2p_compressor *c, const double *from)
     return len;
 }
 
+/*
+ * The expected squared error is at most omega |x|^2 (unbiased), (1 - delta) |x|^2 (contractive) or error2 scale^2
+ * (absolute). NAN means that a constant does not apply. With d = 20, top-k has delta = k / d, sign has delta = 1 / d,
+ * rand-k has omega = d / k - 1, and qsgd with s levels on n entries has omega = min(n / (4 s^2), sqrt(n) / s). By
+ * default, scaled() turns omega into delta = 1 / (1 + omega).
+ */
 START_TEST(constants)
 {
     static const struct {
@@ -123,6 +129,10 @@ static const struct {
     { "scaled(identity)", 0 },
 };
 
+/*
+ * P2P_CORRELATED means that all nodes drop the same entries, so that their errors do not average out. A wrapper
+ * inherits it. In induced(A,B), B compresses the error of A, so only B matters.
+ */
 START_TEST(common_errors_are_inherited)
 {
     p2p_compressor *c = open_spec(correlations[_i].spec, D, P2P_F64);
@@ -132,7 +142,10 @@ START_TEST(common_errors_are_inherited)
 }
 END_TEST
 
-/* The formulas of the published tables: v bits a real, indices in ceil(log2 d) bits, codes in fixed width. */
+/*
+ * Papers count 32 or 64 bits per real number, ceil(log2 20) = 5 per index, and a fixed width per quantised entry.
+ * `bits` is the count for a vector of ones, and `zero` that for a zero vector.
+ */
 START_TEST(nominal_bits)
 {
     static const struct {
@@ -172,6 +185,7 @@ START_TEST(nominal_bits)
 }
 END_TEST
 
+/* Error feedback loses nothing: the sum of 30 messages plus the error memory "e" equals 30 x. */
 START_TEST(ef14_sends_everything_in_the_end)
 {
     static const char *const specs[] = { "ef14(topk:k=2)", "ef14(sign)", "ef14(scaled(randk:k=4))",
@@ -274,7 +288,7 @@ START_TEST(zero_is_one_byte)
 }
 END_TEST
 
-/* Payloads that add must not change their form for a zero. */
+/* Messages that can be summed need a fixed layout, so they neither produce nor accept the one-byte zero message. */
 START_TEST(fixed_layouts_have_no_zero_message)
 {
     static const char *const specs[] = { "identity", "randk:k=3,shared=1", "sign:norm=none", "binary", "levels" };
@@ -387,7 +401,10 @@ START_TEST(arguments_must_fit)
 }
 END_TEST
 
-/* A frame tells what it is: of another compressor, dimension, type or parameter it is refused with the reason. */
+/*
+ * A frame's header identifies the compressor family (23 for qsgd, 2 for topk), the dimension, the number formats and
+ * the parameters. A receiver with another configuration names the difference.
+ */
 START_TEST(frames_of_another_configuration_are_refused)
 {
     static const struct {

@@ -46,7 +46,11 @@ START_TEST(canonical_texts)
 }
 END_TEST
 
-/* Neither the shapes of these layers nor the numbers of the biases fit into the text of an option. */
+/*
+ * layers() takes the model's layers unless `sizes` is given. The model has 200 matrices and 200 biases of 4 entries,
+ * too many to list in a spec. x is all ones, so the 1-norm of the result counts the entries kept. dense=5 sends the
+ * biases whole.
+ */
 START_TEST(layers_without_sizes_get_them)
 {
     enum { LAYERS = 400, DIM = 12 * LAYERS };
@@ -156,7 +160,7 @@ START_TEST(long_specs_are_refused)
 }
 END_TEST
 
-/* Inside parentheses a key must tell whose option it is. */
+/* In a spec such as scaled(randk:k=5,a=0.5), only its name assigns an option to the wrapper or to the operand. */
 START_TEST(keys_of_schemes_and_parts_differ)
 {
     for (size_t i = 0; p2pi_compressor_entry(i) != NULL; i++)

@@ -14,7 +14,7 @@ enum { NO_FAULT, NO_BOUND, BAD_DELTA, BAD_TRAIT, TOO_LONG, EMPTY, FAILS, SHARED 
 static const double x[D] = { 3, -12, 1, 8 };
 static const p2p_shape shape = { D, P2P_F64, 1 };
 
-/* ---- one random entry, times D. Only its value is sent. */
+/* ---- the compressor "one" sends one random entry, times D. Its option `fault` is a value of the enum above */
 
 static int64_t
 fault_of(const void *param)
@@ -76,7 +76,7 @@ static const p2p_compressor_vt one = { .size = sizeof one,
                                        .encode = encode_one,
                                        .decode = decode_one };
 
-/* An earlier test of this process may have done it. */
+/* Ignores the status, because an earlier test of this process may already have registered the compressor. */
 static void
 register_one(void)
 {
@@ -102,6 +102,10 @@ compress(const char *spec, uint32_t node, uint32_t round, double q[D])
     return st;
 }
 
+/*
+ * No index is sent, so the value lands in the right entry only if the decoder repeats the encoder's draw. scaled()
+ * divides by 1 + omega = D. With fault=7 (SHARED), different nodes draw the same entry.
+ */
 START_TEST(both_ends_draw_the_same_numbers_and_wrappers_use_the_constants)
 {
     double q[D], other[D], scaled[D];
@@ -142,6 +146,7 @@ START_TEST(a_defect_in_a_custom_compressor_is_an_error)
 }
 END_TEST
 
+/* Every length but 8 bytes is wrong, and the message of 8 bytes decodes to NaN. */
 START_TEST(an_invalid_message_changes_nothing)
 {
     const p2p_env env = { .seed = 1, .node = 0, .round = 0, .slot = 0, .scale = 1 };

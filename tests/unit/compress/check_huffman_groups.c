@@ -1,4 +1,4 @@
-/* Codes of several symbols at a time are those of one after the other, and so is what is read. */
+/* The fast Huffman routines (*_bytes), which handle groups of symbols, must agree with those for single symbols. */
 #include "runner.h"
 
 #include "core/compress/coding/huffman_groups.h"
@@ -77,7 +77,10 @@ START_TEST(groups_have_the_codes_of_single_symbols)
 }
 END_TEST
 
-/* With constant bytes, lanes may never meet. The stream has no spare bytes, and may be too short or too long. */
+/*
+ * The fast decoder starts at several places of the stream at once, and relies on finding a code boundary from each.
+ * With constant bytes, that may never happen. The streams have no padding, and may be too short or too long.
+ */
 START_TEST(any_bits_are_read_as_single_symbols_are)
 {
     scratch *s = calloc(1, sizeof *s);
@@ -107,7 +110,7 @@ START_TEST(any_bits_are_read_as_single_symbols_are)
 }
 END_TEST
 
-/* A lone symbol has the code 0; a 1 far into the list is none. */
+/* The only symbol, 2, has the code word 0, so a 1 bit in the middle of the stream is invalid. */
 START_TEST(bits_that_are_no_code_end_a_group)
 {
     scratch *s = calloc(1, sizeof *s);

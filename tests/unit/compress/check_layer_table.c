@@ -1,4 +1,4 @@
-/* Layers of a vector: fused to blocks, and their parts of a count. */
+/* The layer table of layers(C): parsing sizes such as "8x5/10", merging small layers, and dividing a count k. */
 #include "runner.h"
 
 #include "core/compress/wrappers/layer_table.h"
@@ -9,6 +9,9 @@
 
 Suite *layer_table_suite(void);
 
+/*
+ * Consecutive layers merge while they fit into `most` entries. `first` and `last` are sizes of the resulting layers.
+ */
 START_TEST(layers_are_fused_up_to_a_size)
 {
     static const struct {
@@ -29,6 +32,7 @@ START_TEST(layers_are_fused_up_to_a_size)
 }
 END_TEST
 
+/* The largest remainder method rounds 2.5, 2.4 and 5.1 to 3, 2 and 5. Each layer gets at least 1. */
 START_TEST(a_count_is_divided_by_size)
 {
     static const uint64_t parts[][3] = { { 3, 2, 5 }, { 1, 1, 1 }, { 25, 24, 51 } };
@@ -122,7 +126,7 @@ START_TEST(layers_are_independent_without_counts_and_own_sizes)
 }
 END_TEST
 
-/* Seven entries of a vector of 100, whatever stands around topk. */
+/* k=7 is divided among the layers, even inside a wrapper. The last spec keeps 1 entry of layer 0 and 6 of layer 1. */
 START_TEST(a_count_in_a_spec_is_of_the_whole_vector)
 {
     static const char *const specs[] = { "layers(topk:k=7,sizes=50/50)", "layers(scaled(topk:k=7+qinf),sizes=50/50)",

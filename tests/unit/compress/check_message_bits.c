@@ -1,7 +1,4 @@
-/*
- * What a message costs: the bits of published formulas (man/p2popt-compressors.7, "Bits:"), byte for byte, where codes
- * have fixed widths; no more than that with the codes that are the default.
- */
+/* With fixed-width codes, the size of a message must match the formula under "Bits:" in p2popt-compressors(7). */
 #include "runner.h"
 
 #include <math.h>
@@ -14,14 +11,14 @@ enum { D = 1000, INDEX_BITS = 10, NODES = 8, CAP = 1 << 16, OF_VECTOR = -1 };
 
 static const p2p_env env = { .seed = 11, .node = 3, .round = 5, .slot = 0, .scale = 5 };
 
-/* A message is a byte of flags, then what the row says; entries and symbols have heads of their own. */
+/* The contents of a message after its first byte, which holds the flags. A symbol is a quantised entry. */
 typedef struct {
     const char *spec;
-    int entries; /* whose indices are sent; OF_VECTOR: as many as are decoded */
+    int entries; /* whose indices are sent; OF_VECTOR: the number of nonzero entries after decoding */
     int reals;   /* of 32 bits */
     int symbols;
     double width; /* of a symbol */
-    int others;   /* bytes: parameters that depend on the vector; a head of 16 bytes with counts; ... */
+    int others;   /* further bytes of headers and parameters; -1 if the code needs no width byte */
 } cost;
 
 static const cost costs[] = {
@@ -61,7 +58,7 @@ static const cost costs[] = {
     { "hdc:rows=10,ratio=2", 0, 500, 0, 0, 22 },
     { "topk:k=10%,index=fixed+qinf:bits=3,code=fixed", 100, 1, 100, 4, 0 },
     { "ef14(sign:code=fixed)", 0, 1, D, 1, 0 },
-    /* a length, and flags and a head of symbols again */
+    /* The second layer adds a length byte, its own flags and its own two-byte symbol header. */
     { "layers(sign:code=fixed,sizes=400/600)", 0, 2, D, 1, 4 },
     { "layers(sign:code=fixed)", 0, 1, D, 1, 0 },
 };
@@ -89,6 +86,7 @@ bytes_of(double bits)
     return (size_t)ceil(bits / 8);
 }
 
+/* Indices follow their count (a varint) and a mode byte. Symbols follow a mode byte and a width byte. */
 static size_t
 expected(const cost *c, size_t decoded)
 {
@@ -123,7 +121,9 @@ START_TEST(messages_cost_what_the_formula_says)
 }
 END_TEST
 
-/* The entropy of a support of 1 % is 0.081 bits an entry, and a float for each hundredth is 0.32. */
+/*
+ * Per entry of x, the indices have an entropy of 0.081 bits and the floats take 0.32. The limit is 5 % above the sum.
+ */
 START_TEST(one_per_cent_of_a_million)
 {
     const p2p_shape shape = { MILLION, P2P_F32, 1 };

@@ -1,6 +1,6 @@
 /*
- * Fields written straight from the entries: the bytes that the list of symbols gives, or a refusal to write them; and
- * the whole message, whichever way it takes, is that of the list.
+ * A fast path of the encoder packs quantised entries directly into fixed-width bit fields, without first building a
+ * list of symbols. It must either decline or produce the same bytes as the general path.
  */
 #include "runner.h"
 
@@ -37,7 +37,7 @@ fill(int kind)
 static const struct {
     const char *spec;
     int kind;
-    int written; /* by the way without a list */
+    int written; /* 1: the fast path handles this case */
 } cases[] = {
     { "sign", GAUSS, 1 },
     { "sign", NEGATIVE, 1 },
@@ -113,7 +113,10 @@ START_TEST(fields_are_those_of_the_list)
 }
 END_TEST
 
-/* Dense symbols, their sparse form, and the symbols of a sparsifier. */
+/*
+ * An echo is a longer form of a message that decodes faster. Both encoding and validation produce one. The specs
+ * cover dense symbols, their sparse form, and the symbols of a sparsifier.
+ */
 START_TEST(an_echo_decodes_as_its_message)
 {
     static const char *const specs[] = { "qinf:bits=4", "qsgd:levels=8", "topk:k=30%+qinf:bits=4" };

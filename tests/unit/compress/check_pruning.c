@@ -1,4 +1,4 @@
-/* symwanda: what is dropped of a matrix of weights, against the objective itself. */
+/* symwanda prunes a weight matrix W according to the layer's sample inputs X and outputs Y. dW is the pruned part. */
 #include "runner.h"
 
 #include <math.h>
@@ -33,7 +33,7 @@ column_norm(const double *m, size_t cols, size_t j)
     return sqrt(sum);
 }
 
-/* C(weights), with what flows through them if it is known. */
+/* Compresses `weights` into `pruned`. If `known` is set, the compressor is given the column norms of X and Y. */
 static void
 prune(const char *spec, int known)
 {
@@ -75,6 +75,7 @@ change_of_outputs(void)
     return sqrt(sum);
 }
 
+/* Each row drops floor(0.7 * 8) = 5 of its 8 weights. */
 START_TEST(rows_keep_their_share)
 {
     static const char *const specs[] = { "symwanda:rows=5,sparsity=0.7", "symwanda:rows=5,sparsity=0.7,score=ria",
@@ -119,6 +120,7 @@ START_TEST(the_cheapest_entry_is_dropped)
 }
 END_TEST
 
+/* The scales of the inputs differ by up to e^7, which pruning by magnitude ignores. The factor 0.5 is empirical. */
 START_TEST(inputs_tell_more_than_magnitudes)
 {
     double by_magnitude;

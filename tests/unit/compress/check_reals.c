@@ -65,6 +65,9 @@ START_TEST(rounding_up_is_the_next_number)
 }
 END_TEST
 
+/*
+ * Both functions return the index of the first bad entry, or the length 4 if there is none. 1e300 overflows a float.
+ */
 START_TEST(entries_that_do_not_fit_are_found)
 {
     double x[4] = { 1, -2, 1e300, 3 };
@@ -85,7 +88,10 @@ START_TEST(entries_that_do_not_fit_are_found)
 }
 END_TEST
 
-/* Denormals of the formats, their largest numbers, halves between two, over more than a chunk. */
+/*
+ * Converting a whole vector must agree with converting each number. The values range from the subnormals of binary16
+ * to its limit, and fill more than one of the blocks in which vectors are converted.
+ */
 START_TEST(lists_are_numbers_one_by_one)
 {
     enum { N = 2500 };

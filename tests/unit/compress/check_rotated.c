@@ -1,4 +1,4 @@
-/* rotated(C): its error is small on any vector, its bias is gone, and its factor has a fixed format. */
+/* rotated(C) applies C after a random rotation, and sends a scale factor that removes the bias. */
 #include "runner.h"
 
 #include <math.h>
@@ -30,7 +30,9 @@ compress(p2p_compressor *c, uint32_t round, p2p_view x, p2p_vec q)
     ck_ok(p2p_compressor_decode(c, &env, bytes, len, q));
 }
 
-/* Blocks of a power of two overlap almost completely, hardly, or not at all. */
+/*
+ * The rotation works on blocks whose length is a power of two. They overlap almost fully at 129, and hardly at 255.
+ */
 START_TEST(the_rotation_is_undone)
 {
     static const size_t dims[] = { 1, 2, 3, 128, 129, 255 };
@@ -47,7 +49,10 @@ START_TEST(the_rotation_is_undone)
 }
 END_TEST
 
-/* Plain sign loses almost all of a vector with one entry, and binary needs a range. In theory, w = pi/2 - 1. */
+/*
+ * Plain sign loses almost all of a vector with one nonzero entry, and plain binary needs its range. After rotation,
+ * the relative squared error is w = pi/2 - 1 in theory, and that of the mean of unbiased draws is w / DRAWS.
+ */
 START_TEST(one_bit_keeps_a_single_entry_without_bias)
 {
     static const size_t places[] = { 0, D / 2, D - 1 };

@@ -47,7 +47,7 @@ round_trip(const char *spec, p2p_vec x, double *result)
     return st;
 }
 
-/* The code gamma has no shortcut. */
+/* Each pair decodes to the same values, but only the first spec has a fast path. */
 static const char *const packed[][2] = {
     { "sign", "sign:code=gamma" },
     { "qinf:bits=4", "qinf:bits=4,code=gamma" },
@@ -67,7 +67,10 @@ START_TEST(packed_symbols_have_the_values_of_listed_ones)
 }
 END_TEST
 
-/* The patterns lie on and next to ties, and have all exponents. 17 entries have no shortcut. */
+/*
+ * A list of 16 floats takes the fast conversion to 16 bits, and one of 17 the general one. The bit patterns cover all
+ * exponents, and lie on and next to rounding ties.
+ */
 START_TEST(lists_of_any_length_round_to_the_same_halves)
 {
     const p2pi_real format = _i ? P2PI_REAL_BF16 : P2PI_REAL_F16;
@@ -101,6 +104,7 @@ static const char *const pickers[] = { "topk",
                                        "sidco:dist=gamma",
                                        "sidco:sample=999,stages=3" };
 
+/* A picker is a sparsifier that selects entries by their magnitude. It must name the first non-finite entry. */
 START_TEST(pickers_refuse_entries_that_are_not_finite)
 {
     const p2p_vec x = normal_vector((p2p_dtype)(_i % 2));
@@ -130,7 +134,9 @@ START_TEST(pickers_take_denormals_for_zeros)
 }
 END_TEST
 
-/* The expected errors on normal vectors are known. */
+/*
+ * The measured relative squared error must match the theory for normal entries, whose mean magnitude is sqrt(2 / pi).
+ */
 START_TEST(a_sample_gives_the_error_of_a_long_vector)
 {
     enum { LONG = 600000 };
@@ -148,7 +154,10 @@ START_TEST(a_sample_gives_the_error_of_a_long_vector)
 }
 END_TEST
 
-/* One draw of these compressors has an error that is far from the expected one. */
+/*
+ * One draw of these compressors has an error that is far from the expected one. The measurement must still be near
+ * the relative variance, which is 1 / p - 1 for bernoulli and d - 1 for jl.
+ */
 START_TEST(an_unlucky_draw_does_not_count)
 {
     const struct {
@@ -165,7 +174,10 @@ START_TEST(an_unlucky_draw_does_not_count)
 }
 END_TEST
 
-/* V Q has the square of the magnitude of V from the second round on. */
+/*
+ * From the second round, the matrix is multiplied by a factor of its own magnitude, which could overflow or
+ * underflow. A constant matrix has rank 1, so it must be recovered.
+ */
 START_TEST(powersgd_works_at_both_ends_of_the_range_of_floats)
 {
     const p2p_vec x = { input, 400, P2P_F32 }, y = { results[0], 400, P2P_F32 };

@@ -1,4 +1,4 @@
-/* Loops that make symbols of entries, pack and count them, against their definitions one by one. */
+/* The vectorised loops that quantise entries to integer symbols, pack them and count them, against scalar code. */
 #include "runner.h"
 
 #include "catalogue/compressors/quantisers/max_norm.h"
@@ -26,7 +26,7 @@ draw(uint32_t stream)
     p2p_random_words(&r, P2PI_CHUNK, words);
 }
 
-/* Magnitudes over many powers of two, their ends, and zeros. */
+/* Returns test value i: first zero and boundary cases, and then random values over 40 powers of two. */
 static double
 entry(size_t i, p2p_dtype type)
 {
@@ -39,7 +39,10 @@ entry(size_t i, p2p_dtype type)
     return type == P2P_F32 ? (double)(float)v : v;
 }
 
-/* 0 for 0, else the exponent field, one more where the fraction is above u. */
+/*
+ * Returns the symbol for v rounded to a power of two, upwards if its mantissa's fraction exceeds u. Symbol 0 is zero,
+ * and the others encode the sign and the exponent above `lowest`.
+ */
 static uint32_t
 exponent_symbol(double v, double u, p2p_dtype type, uint32_t lowest)
 {
@@ -123,6 +126,7 @@ END_TEST
 
 static const size_t lengths[] = { 1, 15, 127, 128, 129, N, P2PI_CHUNK };
 
+/* A tally counts the words in which bit b is set. p2pi_smear sets that bit if word + 1 is at least 2^b. */
 START_TEST(bits_are_counted)
 {
     const size_t n = lengths[_i];
@@ -175,6 +179,7 @@ START_TEST(fields_are_a_stream_of_bits)
 }
 END_TEST
 
+/* The support lists the indices of the nonzero bytes, and a gap is the number of zeros before each. */
 START_TEST(bytes_have_a_support)
 {
     const size_t n = lengths[_i];
@@ -198,6 +203,7 @@ START_TEST(bytes_have_a_support)
 }
 END_TEST
 
+/* Groups of 1, 2 or 4 consecutive symbols become the digits of a number in base 7, least significant first. */
 START_TEST(neighbours_are_joined_to_numbers)
 {
     uint8_t symbol[N];

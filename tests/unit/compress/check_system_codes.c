@@ -1,4 +1,4 @@
-/* fastsgd, hdc, lhc and codes of a law: what their papers promise. */
+/* The published properties of fastsgd, hdc, lhc, sidco, and entropy codes for a fitted distribution (a "law"). */
 #include "runner.h"
 
 #include "catalogue/compressors/sparsifiers/gap_classes.h"
@@ -47,7 +47,10 @@ pass(const char *spec, size_t n, const p2p_env *e, size_t *len)
 
 /* ---- gaps in classes */
 
-/* The fewest bits over every choice of classes up to the longest gap. */
+/*
+ * A gap between indices is coded as a flag that selects a bit width (its class), followed by the gap in that width.
+ * Returns the smallest total size over all sets of widths, for gaps of these bit lengths.
+ */
 static uint64_t
 fewest_bits(const unsigned *length, size_t n, unsigned longest)
 {
@@ -94,7 +97,7 @@ START_TEST(gap_classes_are_the_best_there_are)
     reader = p2pi_msb_reader_of(bytes, end);
     ck_assert(p2pi_gap_classes_read(&classes, &reader, KEYS, next, again) && p2pi_msb_close(&reader, &end));
     ck_assert_mem_eq(index, again, sizeof index);
-    /* The last key is the last place there is. */
+    /* With a dimension that is one smaller, the last index is out of range. */
     reader = p2pi_msb_reader_of(bytes, end);
     ck_assert(!p2pi_gap_classes_read(&classes, &reader, KEYS, next - 1, again));
 }
@@ -102,6 +105,10 @@ END_TEST
 
 /* ---- fastsgd */
 
+/*
+ * fastsgd rounds magnitudes to the nearest power of its base, and drops those that round below base^-tau. The count
+ * 13305 and the 5.51 bits per entry are regression values for this seed.
+ */
 START_TEST(fastsgd_keeps_to_its_bounds)
 {
     size_t len, kept = 0;
@@ -120,7 +127,7 @@ START_TEST(fastsgd_keeps_to_its_bounds)
     }
     ck_assert_uint_eq(kept, 13305);
     ck_assert_double_eq_tol(bits / (double)kept, 5.51, 0.005);
-    /* Streams end at bytes: at most 7 bits more each. */
+    /* Each of three bit streams is padded to whole bytes, by at most 7 bits. */
     ck_assert(8 * (double)len >= bits && 8 * (double)len <= bits + 21);
 }
 END_TEST
@@ -141,6 +148,7 @@ START_TEST(fastsgd_refuses_entries_that_are_not_finite)
 }
 END_TEST
 
+/* A smaller tau raises the threshold base^-tau, so fewer entries are kept and the message shrinks. */
 START_TEST(fastsgd_says_more_about_fewer)
 {
     double before = INFINITY;
@@ -239,7 +247,10 @@ START_TEST(entries_are_read_back_above_the_threshold)
 }
 END_TEST
 
-/* Each table has one cell, so none of the two entries is ever alone. */
+/*
+ * Peeling recovers an entry from a cell that it has to itself. With one cell per table, the two entries always
+ * collide, so the decoder falls back to the median of -1, 2 and 7. Bit 0 of `place` is the hash's sign.
+ */
 START_TEST(an_entry_that_is_left_is_the_median_of_its_cells)
 {
     static const double seen[][P2PI_PEEL_TABLES] = { { -1, 2, 7 }, { -1, 7, 2 }, { 2, -1, 7 },
@@ -260,7 +271,7 @@ START_TEST(an_entry_that_is_left_is_the_median_of_its_cells)
 }
 END_TEST
 
-/* A message gets as many cells as it takes, even for two entries that often share all of theirs. */
+/* lhc must reproduce top-k exactly. One cell per entry is too few for peeling, so the encoder has to add more. */
 START_TEST(an_lhc_message_is_what_was_kept)
 {
     static double kept[D];
@@ -372,7 +383,10 @@ count_error(double wanted)
     return fabs((double)kept / wanted - 1);
 }
 
-/* The default law is closer than exp at once, and within the 20 % of the paper after the stages have adapted. */
+/*
+ * sidco estimates the threshold for k entries from a fitted distribution. The default one must miss k by less than
+ * half as much as the exponential, and by at most the paper's 20 % once the number of fitting stages has adapted.
+ */
 START_TEST(sidco_keeps_the_wanted_count_of_heavy_tails)
 {
     p2p_compressor *c;

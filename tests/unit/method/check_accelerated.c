@@ -59,7 +59,10 @@ START_TEST(minibatches_are_refused)
 }
 END_TEST
 
-/* Node 3 is cut off for a while, and finds the minimum of its own function. */
+/*
+ * While node 3 is cut off, the other seven must reach the point where their own gradients sum to 0. After its return,
+ * all must reach the optimum of the eight.
+ */
 START_TEST(newton_follows_the_nodes_that_take_part)
 {
     trial_open_logistic(&t, "ring", 8, "logistic:lambda=1e-4", "sample:heart");

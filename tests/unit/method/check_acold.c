@@ -1,5 +1,7 @@
 /*
- * acold and its safeguard. tests/golden/accelerated has its iterates, and check_edges.c has its failures.
+ * acold (cold with momentum) and its safeguard. The friction, or damping, ranges from 0 to 1, where no momentum is
+ * left. The safeguard raises it when a node's iterates grow or oscillate, and that node then counts as alarmed.
+ * tests/golden/accelerated checks the exact iterates, and check_edges.c covers failing edges.
  *
  * trial_reach(&t, error, rounds) fails unless the relative error is reached in time. Limits on the rounds that a test
  * does not explain are empirical, and separate convergence from a stall.
@@ -120,7 +122,10 @@ START_TEST(floats_keep_small_steps)
 }
 END_TEST
 
-/* A biased compressor is rotated, unless its error is negligible or the user has rotated it already. */
+/*
+ * acold applies a random rotation before a biased compressor, unless its error is negligible or the user has rotated
+ * it already. The second column is the replacement that the parameters report after " over ", or NULL for none.
+ */
 static const char *const coarse[][2] = {
     { "sign", "rotated(sign)" },
     { "binary", "rotated(binary)" },
@@ -199,11 +204,15 @@ END_TEST
 
 /* ---- the safeguard */
 
-/* The first has a step size that only cold allows. In the second, the compression error grows. */
+/*
+ * Topology, method and compressor of two unstable runs. The first has a step size that is stable only without
+ * momentum. In the second, the gains are so large that the compression error grows.
+ */
 static const char *const unstable[][3] = { { "ring", "acold:step=1.9/L,mu=0.01", "qinf:bits=4" },
                                            { "complete", "acold:step=0.1/L,gossip=1,dual=1,mu=0.01",
                                              "qinf:bits=2" } };
 
+/* Resetting the damping before each round disables the safeguard. */
 START_TEST(an_unstable_run_diverges_without_the_safeguard)
 {
     p2p_status st = P2P_OK;
@@ -239,7 +248,11 @@ START_TEST(an_unstable_run_converges_with_the_safeguard)
 }
 END_TEST
 
-/* The 1-norm makes y differ from x at the optimum, so a theta that followed the friction would fail. */
+/*
+ * Two nodes have extra friction, as after an alarm. The extrapolation factor theta of their messages must not follow
+ * it, because with the 1-norm, the points before and after the proximal step differ even at the optimum. Row 2 of "d"
+ * is a node's total dual vector, and these must still sum to 0.
+ */
 START_TEST(nodes_with_different_frictions_find_the_optimum)
 {
     trial_open(&t, (trial_setup){ .topology = "ring", .nodes = 8, .problem = "quadratic:dim=20", .seed = 1 });
@@ -291,7 +304,10 @@ START_TEST(a_failure_is_no_instability)
 }
 END_TEST
 
-/* On a complete graph, the local gradients cancel from the first round. So each force is a rounding error. */
+/*
+ * On a complete graph, the local gradients cancel from the first round. The safeguard then sees only rounding errors,
+ * whose fluctuations it must not take for growth.
+ */
 START_TEST(a_start_at_the_optimum_is_no_instability)
 {
     p2pi_engine_config config = { .method = "acold", .compressor = "identity" };

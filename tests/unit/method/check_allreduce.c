@@ -1,5 +1,6 @@
 /*
- * All-reduces: equal replicas, the same bits over a star and a complete graph, and nobody left out.
+ * The all-reduce: all nodes hold bitwise the same model (replica), missing nodes are left out of the mean, and
+ * invalid messages are refused.
  *
  * trial_reach(&t, error, rounds) fails unless the relative error is reached in time. Limits on the rounds that a test
  * does not explain are empirical, and separate convergence from a stall.
@@ -81,7 +82,10 @@ START_TEST(one_node_and_two_are_enough)
 }
 END_TEST
 
-/* A ring sends 2 (n - 1) parts of a vector, a star one up and one down. */
+/*
+ * In a round, node 1 of a ring sends 2 (n - 1) segments of 1 / n of a vector each. On the other graphs, it sends one
+ * vector of 20 doubles.
+ */
 START_TEST(bits_are_those_of_the_parts)
 {
     static const struct {
@@ -133,7 +137,7 @@ never_from_one(void *user, uint32_t round, size_t from, size_t to)
     return from != 1 || to == 1;
 }
 
-/* Node 1 still receives results, which may not fit its own summand. */
+/* Discards all messages from node 1. It still receives the sums, which now lack its own contribution. */
 static void
 silence_one(void)
 {
@@ -142,7 +146,10 @@ silence_one(void)
         p2pi_engine_changed(t.swarm.engines[i], 1);
 }
 
-/* In a sum of integers, 0 is the code of the most negative value. */
+/*
+ * maxnorm encodes its most negative value as 0, so a missing node must not count as having sent zeros. The result
+ * must stay near that of the uncompressed run, with an empirical margin for the quantisation noise.
+ */
 START_TEST(a_missing_node_does_not_bias_a_sum_of_integers)
 {
     static const char *const specs[] = { "identity", "maxnorm" };
@@ -164,7 +171,7 @@ START_TEST(a_missing_node_does_not_bias_a_sum_of_integers)
 }
 END_TEST
 
-/* The others have the mean of theirs: the step is that of a swarm without the lost one. */
+/* Node 1's message is lost in round 3, so that step must use the mean gradient of the other four nodes. */
 START_TEST(a_star_goes_on_without_a_worker)
 {
     double g[20], expected[20], x[20];
@@ -222,7 +229,7 @@ START_TEST(what_does_not_add_is_refused)
 }
 END_TEST
 
-/* Parts that are too short, too long, or not finite are their sender's fault. */
+/* Node 0 expects 20 doubles. It gets node 1's message truncated, empty, with a non-finite entry, and then intact. */
 START_TEST(bad_parts_are_refused)
 {
     const p2pi_message *messages;
@@ -246,7 +253,10 @@ START_TEST(bad_parts_are_refused)
 }
 END_TEST
 
-/* The root of a star forwards the frame of the leader, with the length that the frame states. */
+/*
+ * In clt, the nodes take turns as the leader that selects the entries, so node 1 leads round 1. The root of the star
+ * forwards the leader's frame with the length stated in its header, and must therefore validate that length.
+ */
 START_TEST(a_frame_with_a_false_length_is_refused)
 {
     enum { LEADER = 1 };

@@ -1,4 +1,4 @@
-/* A rule at the hub: two of nine workers attack, and it makes no difference; with the mean it does. */
+/* Robust aggregators ("rules") at a parameter server (the hub, node 0), when the last two of nine nodes attack. */
 #include "trial.h"
 
 #include <math.h>
@@ -27,7 +27,10 @@ reverse(void *user, uint32_t round, size_t from, size_t to, p2pi_message *messag
     return P2P_OK;
 }
 
-/* The distance of the hub's iterate from the optimum, of quadratics that of the honest nodes, relative to it. */
+/*
+ * Returns the hub's relative error after 400 rounds under attack, or infinity if a round fails. For a minimisation,
+ * the reference is the optimum of the honest nodes.
+ */
 static double
 error_with(trial *t, const char *topology, const char *rule, const char *method, const char *problem)
 {
@@ -64,6 +67,7 @@ static const struct {
     { "seg-ra", "quadratic-game:dim=12" },
 };
 
+/* The nodes have unrelated data, so a rule only keeps the error bounded. The limits 2 and 20 are empirical. */
 START_TEST(a_rule_at_the_hub_withstands_attackers)
 {
     static trial t;
@@ -76,13 +80,16 @@ START_TEST(a_rule_at_the_hub_withstands_attackers)
     mean = error_with(&t, "star", "mean", rows[_i].method, rows[_i].problem);
     trial_close(&t);
     ck_assert_msg(star < 2, "%s: %g with the rule", rows[_i].method, star);
-    /* A node of the complete graph does not attack itself, but node 0 is honest. */
+    /* On the complete graph, the honest node 0 aggregates the same vectors as the hub of the star. */
     ck_assert(star == complete);
     ck_assert_msg(!(mean < 20 * star), "%s: %g with the mean", rows[_i].method, mean);
 }
 END_TEST
 
-/* Workers hear the hub alone: the rule is none of their business, but its text is still checked there. */
+/*
+ * The trimmed mean needs 2 f + 1 vectors. In gd, only the hub aggregates, and it has four. In gossip, a leaf of the
+ * star would have to aggregate too, but has only two.
+ */
 START_TEST(rules_are_checked_for_the_whole_swarm)
 {
     trial t;

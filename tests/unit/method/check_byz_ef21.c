@@ -9,7 +9,7 @@ enum { N = 4, D = 6, ROUNDS = 40 };
 
 static trial t;
 
-/* With the mean and the compressor topk:k=1. Returns the number of restarts. */
+/* Runs the recursion on x, with the plain mean and topk:k=1. Returns how often the momentum was restarted. */
 static int
 reference(double step, double momentum, double *x)
 {
@@ -76,7 +76,7 @@ START_TEST(momentum_accelerates_it)
 }
 END_TEST
 
-/* A step size this small never points uphill. */
+/* Builds up the momentum "v" with a step size so small that it never points uphill, which would restart it. */
 static void
 start_slowly(void)
 {
@@ -86,7 +86,9 @@ start_slowly(void)
     ck_ok(lockstep_rounds(&t.swarm, 0, 10));
 }
 
-/* The other roots change the model of root 0 within a round. */
+/*
+ * On a complete graph, each node acts as a server (root). This imitates a correction of root 0's model by the others.
+ */
 static p2p_status
 correct_root(void *user, uint32_t round, size_t from, size_t to, p2pi_message *message)
 {
@@ -95,6 +97,9 @@ correct_root(void *user, uint32_t round, size_t from, size_t to, p2pi_message *m
     return P2P_OK;
 }
 
+/*
+ * The correction clears only root 0's momentum. The regular restart after 256 rounds makes the momenta equal again.
+ */
 START_TEST(a_corrected_root_restarts_and_all_roots_do_later)
 {
     start_slowly();

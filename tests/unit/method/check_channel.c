@@ -1,4 +1,7 @@
-/* The channel with noise: how much of it there is, who gets which part of the power, and that all hear the same. */
+/*
+ * The simulated radio channel, which adds Gaussian noise (awgn) to a sum of vectors. The noise grows with the norm of
+ * the vectors, which a p2pi_loudness records, and falls with the transmit power P.
+ */
 #include "core/collective/radio.h"
 #include "trial.h"
 
@@ -21,7 +24,7 @@ open_channel(const char *spec)
     return channel;
 }
 
-/* A sum of one sender, whose vector has this norm. */
+/* Sets *l to describe a sum with a single sender, whose vector has this size and norm. */
 static void
 speak(p2pi_loudness *l, double *storage, size_t size, double norm)
 {
@@ -34,7 +37,7 @@ speak(p2pi_loudness *l, double *storage, size_t size, double norm)
     p2pi_loudness_add(l, (p2p_view){ x, size, P2P_F64 });
 }
 
-/* Energy of the noise in three sums that share the power. */
+/* Returns the expected squared norm of the noise in three sums, which divide P = 50 by the policy `power`. */
 static double
 energy(int power)
 {
@@ -57,6 +60,10 @@ energy(int power)
     return all;
 }
 
+/*
+ * Sum i has the noise energy size_i norm_i^2 / P_i. By the Cauchy-Schwarz inequality, the smallest total for a given
+ * P is (sum of norm_i sqrt(size_i))^2 / P.
+ */
 START_TEST(power_goes_where_it_saves_noise)
 {
     const double least = pow(3 * sqrt(10) + sqrt(100) + 0.2 * sqrt(1000), 2) / 50;
@@ -67,7 +74,7 @@ START_TEST(power_goes_where_it_saves_noise)
 }
 END_TEST
 
-/* In the sum of one sender of norm c: size sigma^2 c^2 / P. */
+/* For one sender with the norm c = 3, the expected squared norm of the noise is size sigma^2 c^2 / P. */
 START_TEST(noise_has_its_energy)
 {
     static double sum[BIG];
@@ -99,6 +106,7 @@ run_on(const char *topology, const char *channel, double *x)
     trial_close(&t);
 }
 
+/* In a sum over all nodes, everyone gets the same noise on either topology. sigma=0 equals having no channel. */
 START_TEST(all_hear_the_same)
 {
     double star[DIM], complete[DIM], silent[DIM], plain[DIM];
@@ -113,7 +121,10 @@ START_TEST(all_hear_the_same)
 }
 END_TEST
 
-/* Over neighbours the noise is each receiver's own, of sigma max_j |w_ij x_j| / sqrt(P): consensus wanders by as much. */
+/*
+ * In gossip, each receiver gets its own noise, with the standard deviation sigma max_j |w_ij x_j| / sqrt(P). The
+ * iterates of dgd therefore keep moving, but stay near the optimum. Both limits are empirical.
+ */
 START_TEST(neighbours_are_heard_at_once_too)
 {
     static trial t;
@@ -134,7 +145,10 @@ START_TEST(neighbours_are_heard_at_once_too)
 }
 END_TEST
 
-/* The power that the error message asks for is enough. */
+/*
+ * Automatic parameters refuse a channel so noisy that dgd with an explicit step size diverges on it. With 10 % more
+ * power than the error message asks for, the iterates must stay bounded.
+ */
 START_TEST(gossip_refuses_a_weak_channel)
 {
     static const char *const methods[] = { "dgd", "dgd:local=3", "robust-gossip", "d-eg", "local-eg" };

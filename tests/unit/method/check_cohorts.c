@@ -1,4 +1,8 @@
-/* Cohorts of sppm and sppm-ball: who is drawn, what they find, and that every way of drawing leads near the optimum. */
+/*
+ * The stochastic proximal point methods sppm and sppm-ball. A cohort is a random set of nodes that spends `inner`
+ * rounds on one proximal step. In sppm, it has `part` nodes. In sppm-ball, it is a ball: the nodes within `radius`
+ * hops of a random centre, whose result is then flooded through the graph.
+ */
 #include "trial.h"
 
 #include <math.h>
@@ -10,7 +14,7 @@ enum { NODES = 8, PART = 4, INNER = 5 };
 static const char *const cohorts[] = { "block", "stratified" };
 static trial t;
 
-/* Which workers have sent a vector since the last call. The hub always counts its own. */
+/* Returns the bit mask of the nodes that have sent a vector (more than 100 bits) since the last call. */
 static unsigned
 speakers(uint64_t bits[NODES])
 {
@@ -133,6 +137,7 @@ off_ball(p2p_view x, size_t c, int radius, double gamma)
     return largest;
 }
 
+/* After one proximal step and its flood, all nodes must hold the proximal point of one of the possible balls. */
 START_TEST(a_ball_finds_its_proximal_point_and_tells_all)
 {
     const int radius = _i, flood = 4 / (2 * radius); /* the ring is 4 steps wide */
@@ -154,7 +159,10 @@ START_TEST(a_ball_finds_its_proximal_point_and_tells_all)
 }
 END_TEST
 
-/* In a round of a ball of radius 1 the centre sends two vectors, its two neighbours one each. */
+/*
+ * In every third round, only the centre and its two neighbours send. The two rounds in between flood the result. The
+ * limit on the error is empirical.
+ */
 START_TEST(who_is_not_in_the_ball_is_silent)
 {
     uint64_t bits[NODES] = { 0 };
@@ -192,7 +200,10 @@ START_TEST(a_ball_left_to_itself_comes_near)
 }
 END_TEST
 
-/* Neither what a hub tells itself nor the silence of those whose turn it is not is a vector that compression has saved. */
+/*
+ * Without compression, each counted vector must cost 20 doubles. If a hub's message to itself or a silent node
+ * counted as a vector, the statistics would show a saving that does not exist.
+ */
 START_TEST(uncompressed_bits_are_those_of_the_vectors)
 {
     static const struct {

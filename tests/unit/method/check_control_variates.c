@@ -1,4 +1,7 @@
-/* Control variates of nodes that are lost: the others' no longer sum to 0, until a mean has put that right. */
+/*
+ * Methods whose control variates (corrections of the local gradients) must sum to 0. When a node stops contributing,
+ * the method has to restore that sum, or it converges to the wrong point.
+ */
 #include "trial.h"
 
 enum { NODES = 5, LOST = 2 };
@@ -10,7 +13,7 @@ loses_one(void *user, uint32_t round, size_t from, size_t to)
     return round < 30 || from != LOST || to == LOST;
 }
 
-/* The optimum of those that are left, though the lost node has pulled elsewhere for 30 rounds. */
+/* Node 2 takes part for 30 rounds and is then lost. The other four must reach the optimum of their own functions. */
 START_TEST(the_rest_find_their_own_optimum)
 {
     static const char *const methods[] = { "scafflix:alpha=1",
@@ -52,7 +55,10 @@ static const struct {
     { "compose:estimator=shift,collective=all-reduce,step=0.2/L", "identity" },
 };
 
-/* The root keeps its gradients here, so that each use of them moves the result. */
+/*
+ * From round 30, the root abstains: it leaves its own vectors out of its means. It still has a function of its own,
+ * so any remaining use of its gradient would move the result away from the workers' optimum.
+ */
 START_TEST(a_root_that_only_serves_does_not_count)
 {
     const int is_in[NODES] = { 0, 1, 1, 1, 1 };

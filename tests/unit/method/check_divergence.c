@@ -1,4 +1,7 @@
-/* The detection of divergence, with known movements. */
+/*
+ * The detection of divergence. A run has diverged if a move is more than 1e6 times the smallest move so far, which
+ * counts as at least 1e-3 times the scale of x.
+ */
 #include "core/engine/divergence.h"
 #include "runner.h"
 
@@ -41,7 +44,9 @@ START_TEST(growth_is_divergence)
 }
 END_TEST
 
-/* Far from the action the first movements are tiny, and so are those of a run that has converged. */
+/*
+ * The moves grow from 1e-16 to 58, which stays below 1e6 * 1e-3. With an unknown scale (0), any growth is accepted.
+ */
 START_TEST(growth_from_nothing_is_not)
 {
     start(1);

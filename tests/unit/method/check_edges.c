@@ -1,4 +1,8 @@
-/* Edges that go and come back: the sum of the duals stays zero, and what is left is solved exactly. */
+/*
+ * Edges that fail and are restored. These methods keep a dual vector for each edge, and their fixed point is the
+ * optimum only if the duals of the connected nodes sum to 0. Limits on the rounds only separate convergence from a
+ * stall.
+ */
 #include "trial.h"
 
 #include <math.h>
@@ -24,7 +28,10 @@ close_ring(void)
     trial_close(&t);
 }
 
-/* ||sum of d_i|| over max ||d_i||, of the nodes that are in. */
+/*
+ * Returns ||sum of d_i|| / max ||d_i|| over the nodes marked in is_in (NULL: all). d_i is the sum of node i's duals,
+ * which its state stores after the rows of the edges.
+ */
 static double
 dual_imbalance(const char *name, const int *is_in)
 {
@@ -65,7 +72,10 @@ START_TEST(duals_sum_to_zero_at_any_time)
 }
 END_TEST
 
-/* d_ij at i is the exact negative of d_ji at j, and both copies of an estimate are the same bits. */
+/*
+ * The duals "d" at the two ends of an edge are exact negatives. A node's reference vector, row 0 of "e", is bitwise
+ * equal to each neighbour's copy of it.
+ */
 START_TEST(both_ends_hold_the_same)
 {
     ck_ok(trial_start(&t, "cold", "qinf:bits=2"));
@@ -105,7 +115,7 @@ START_TEST(a_dropped_edge_leaves_an_exact_swarm)
 }
 END_TEST
 
-/* The others find the optimum of what is left, whether the lost node had a say for 60 rounds or to the end. */
+/* Node 5 is cut off either early, in round 60, or long after the swarm has converged. */
 START_TEST(a_lost_node_leaves_the_optimum_of_the_others)
 {
     const char *const *method = methods[_i / 2];
@@ -131,7 +141,10 @@ START_TEST(a_lost_node_leaves_the_optimum_of_the_others)
 }
 END_TEST
 
-/* A range that shrank to rounding long ago grows as far as the change asks for, and shrinks again. */
+/*
+ * After 80000 rounds, the quantiser's range has long shrunk to the level of rounding errors. The optimum moves when
+ * node 5 leaves and again when it returns, so the range must widen and shrink each time.
+ */
 START_TEST(a_node_that_comes_back_late_counts_in_full)
 {
     int is_in[8] = { 1, 1, 1, 1, 1, 0, 1, 1 };
@@ -155,6 +168,7 @@ START_TEST(a_node_that_comes_back_late_counts_in_full)
 }
 END_TEST
 
+/* Two failures split the ring, so the optimum is reached only if the restored edges reconnect the halves. */
 START_TEST(a_restored_edge_is_used_again)
 {
     ck_ok(trial_start(&t, methods[_i][0], methods[_i][1]));
@@ -181,7 +195,10 @@ lose_one_way(void *user, uint32_t round, size_t from, size_t to)
     return !(round == 20 && from == 3 && to == 2);
 }
 
-/* A message that one end misses: that end drops the edge at once; when both have restored it all is well. */
+/*
+ * Node 2 misses a message from node 3 and drops their edge at once, while node 3 notices nothing. (lockstep_dropped
+ * takes a node and the index of its neighbour.) Once both have restored the edge, the run converges.
+ */
 START_TEST(a_lost_message_drops_the_edge)
 {
     ck_ok(trial_start(&t, methods[_i][0], methods[_i][1]));
@@ -208,7 +225,10 @@ START_TEST(without_shared_state_a_lost_message_is_forgotten)
 }
 END_TEST
 
-/* A node that starts again in round 40 with nothing but its data. */
+/*
+ * Node 4 restarts in round 40 without its state, which is imitated by swapping in an engine from a new swarm. It
+ * copies the swarm's agreed constants from node 3, and its edges are restored.
+ */
 START_TEST(a_node_may_join_later)
 {
     double *const *agreed, *const *mine;
@@ -242,6 +262,10 @@ START_TEST(a_node_may_join_later)
 }
 END_TEST
 
+/*
+ * The shared state restores an edge. For cold, it consists of the reference "e" and the dual vector, each after a
+ * presence byte, and a version number. It is truncated, extended, and given a NaN.
+ */
 START_TEST(bad_shared_state_is_refused)
 {
     enum { VECTOR = 1 + 20 * sizeof(double), LONGEST = 2 * VECTOR + sizeof(uint32_t) };

@@ -14,7 +14,7 @@ enum { N = 4, D = 6, ROUNDS = 30 };
 
 static trial t;
 
-/* With the compressor topk:k=1. */
+/* Runs the paper's recursion from x = 0 with topk:k=1. v is a node's momentum, and h the server's estimate of it. */
 static void
 reference(double step, double eta, double *x)
 {
@@ -70,6 +70,7 @@ noise_floor(const char *method)
     return sum / 20;
 }
 
+/* The momentum averages out the noise of minibatches of one sample. The factor 5 is empirical. */
 START_TEST(single_samples_disturb_it_less_than_ef21)
 {
     trial_open_logistic(&t, "star", N, "logistic:lambda=0.1", "sample:heart");

@@ -1,4 +1,4 @@
-/* fedp3: nodes send the layers that they train, and others stay as they are. */
+/* fedp3, in which a node trains and sends only some layers. A matrix and its bias vector count as one layer. */
 #include "trial.h"
 
 enum { NODES = 3, DIM = 14 };
@@ -20,7 +20,7 @@ gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
     return P2P_OK;
 }
 
-/* Two rounds of three nodes; bits sent by the hub, and by a worker. */
+/* Runs two rounds. Sets x to the common model, and `bits` to the bits sent by node 0 (the hub) and node 1. */
 static void
 run(const char *topology, const char *method, double *x, double bits[2])
 {
@@ -49,7 +49,10 @@ run(const char *topology, const char *method, double *x, double bits[2])
         p2p_problem_destroy(&problems[i]);
 }
 
-/* The last layer is B with b: 6 entries and the votes, twice. */
+/*
+ * Only the last layer, B with b, is trained. Two steps of 0.5 from 0 towards 1 take it to 0.75. In each round, a
+ * worker sends 7 doubles: the layer's 6 entries and its own weight.
+ */
 START_TEST(what_nobody_trains_stays)
 {
     double x[DIM], bits[2];

@@ -1,5 +1,6 @@
 /*
- * Games: what the methods for variational inequalities promise, and who refuses what.
+ * Convergence and refusals of the methods for games (variational inequalities). In a spec, "/L" divides a number by
+ * the largest Lipschitz constant of a node's operator, and "/M" by that of the mean operator.
  *
  * trial_reach(&t, error, rounds) fails unless the relative error is reached in time. Limits on the rounds that a test
  * does not explain are empirical, and separate convergence from a stall.
@@ -9,7 +10,7 @@
 #include <math.h>
 #include <p2popt/internal/problem_details.h>
 
-/* Saddle(8, 20, seed 3), z0 = 0: rounds to a relative error, by the parameters of the spec. */
+/* With explicit parameters, each method must solve a quadratic saddle-point problem within the listed rounds. */
 START_TEST(reaches_the_solution_in_the_rounds_of_the_spec)
 {
     static const struct {
@@ -44,7 +45,7 @@ START_TEST(reaches_the_solution_in_the_rounds_of_the_spec)
 }
 END_TEST
 
-/* Random command lines have found these cases. Each one diverged. */
+/* Regression cases from random testing, each of which once diverged. */
 START_TEST(automatic_parameters_are_stable)
 {
     static const struct {
@@ -121,7 +122,7 @@ START_TEST(automatic_parameters_solve_games)
 }
 END_TEST
 
-/* A swarm of one node is the method itself. */
+/* Without neighbours, each method reduces to its centralised form, so even the inexact ones reach the solution. */
 START_TEST(one_node_is_enough)
 {
     static const char *const methods[] = { "extragradient", "popov",  "frb",    "cold-vi",       "gt-ogda", "d-eg",
@@ -135,7 +136,7 @@ START_TEST(one_node_is_enough)
 }
 END_TEST
 
-/* d-eg and local-eg stop at a floor; that of d-eg falls as it mixes more. */
+/* d-eg and local-eg are inexact. More gossip steps per iteration lower the final error. The limits are empirical. */
 START_TEST(plain_gossip_leaves_an_error)
 {
     double floor[3];
@@ -256,7 +257,10 @@ START_TEST(minimisers_are_found)
 }
 END_TEST
 
-/* Only operators travel, so a difference between the iterates would never vanish. */
+/*
+ * Worker 2 loses the named part of its state, which restoring its edge must bring back. The nodes exchange only
+ * operator values, so a resulting difference between their iterates would never vanish.
+ */
 START_TEST(a_restarted_worker_has_the_iterate_of_the_root)
 {
     static const char *const rows[][2] = { { "frb", "g" }, { "extragradient:restart=8", "mean" } };

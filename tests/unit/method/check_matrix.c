@@ -1,7 +1,8 @@
 /*
  * `make check-matrix` runs every method with every kind of compressor that it accepts, as a simulated swarm with
- * automatic parameters. A pair fails if it diverges, stalls, or ends at a tolerance that it has not reached. Methods for
- * games also solve a game. On a separable quadratic, which is the worst case for sparse messages, no method may diverge.
+ * automatic parameters. A pair fails if it diverges, stalls, or ends at a tolerance that it has not reached. Methods
+ * for games also solve a game. On a separable quadratic, which is the worst case for sparse messages, no method may
+ * diverge.
  *
  * CK_RUN_CASE selects one method. MATRIX_DATA and MATRIX_NODES replace sample:heart and 5 nodes.
  */
@@ -15,7 +16,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* A look measures the error every EVERY rounds. A block has LOOKS looks. */
+/* The error is measured every EVERY rounds (a "look"), and is judged by its mean over a block of LOOKS looks. */
 enum { EVERY = 50, LOOKS = 4, EXACT_BLOCKS = 8, BLOCKS_MAX = 64 };
 
 static const char *const compressors[] = { "auto", "identity",
@@ -105,8 +106,8 @@ first_error(const matrix_row *row)
 }
 
 /*
- * Every method must halve the first error. An exact method must also halve the error of its fourth block, so that a noise
- * floor counts as a stall. A run that is still improving gets more blocks.
+ * Every method must halve the first error. An exact method must also halve the error of its fourth block, so that a
+ * noise floor counts as a stall. A run that is still improving gets more blocks.
  */
 static void
 assess_block(run *r, size_t block)
@@ -245,7 +246,7 @@ START_TEST(automatic_parameters_are_safe)
         run_problem(&row, "quadratic-game", NULL, 1e-3);
     row.compressors = sparse_compressors;
     row.may_stall = 1;
-    /* The nodes of this problem are unrelated. The bias of cafe-s then exceeds the first error, with any step size. */
+    /* These nodes have unrelated data, so the bias of cafe-s exceeds the initial error with any step size. */
     if (!(row.method->traits & P2P_METHOD_CONSENSUS) && strcmp(row.method->entry.name, "cafe-s") != 0)
         run_problem(&row, "quadratic:dim=36", NULL, 1e-6);
     printf("# %s: %zu of %zu pairs pass\n", row.method->entry.name, row.pairs - row.defects, row.pairs);

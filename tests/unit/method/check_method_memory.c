@@ -1,6 +1,7 @@
 /*
- * A round allocates nothing: once a swarm has started, every allocation fails, and it goes on all the same. Every
- * method of the registry runs on each kind of problem that it takes, in the first of these settings that it takes.
+ * The memory of methods: rounds allocate nothing, engines have the expected size, and checkpoints are complete. Every
+ * registered method runs on each kind of problem that it supports, with the first topology and compressor that it
+ * accepts.
  */
 #include "core/method/method_family.h"
 #include "core/swarm/spec_families.h"
@@ -41,7 +42,7 @@ local_gradient(void *rank, const double *x, double *g)
     return P2P_OK;
 }
 
-/* A budget, a copy of node 0, and a private entry. */
+/* Opens a problem with local variables: one under a shared budget, one copied from node 0, and a private one. */
 static p2p_status
 open_local(size_t rank)
 {
@@ -73,7 +74,7 @@ open_problems(size_t kind)
         ck_ok(strcmp(kinds[kind].spec, "local") == 0
                   ? open_local(i)
                   : p2p_problem_new(&problems[i], kinds[kind].spec, data[i], P2P_F64, i, NODES, 1));
-        /* A problem keeps memory for Hessians from the first on. */
+        /* A problem allocates its work space at the first Hessian, so that must happen before the rounds. */
         if (kinds[kind].classes == 2)
             ck_ok(p2p_problem_hessian(problems[i], (p2p_view){ zero, FEATURES, P2P_F64 }, hessian));
     }
@@ -192,7 +193,10 @@ bytes_of_engine(p2pi_engine_config config, size_t dim)
     return bytes;
 }
 
-/* Each engine has six vectors: x, g, a copy of x that shows its movement, its own message, and two of scratch. */
+/*
+ * Each engine has six vectors: x, g, a copy of x that shows its movement, its own message, and two of scratch. `more`
+ * counts the method's further vectors. Comparing two dimensions cancels the fixed overhead.
+ */
 START_TEST(an_engine_allocates_the_vectors_of_its_method)
 {
     static const struct {
@@ -200,7 +204,7 @@ START_TEST(an_engine_allocates_the_vectors_of_its_method)
         int more;
     } rows[] = {
         { "dgd:step=0.1", "ring", 0 },      { "dgd:step=0.1", "complete", 0 },
-        { "sgd:step=0.1", "complete", 0 },  { "choco:step=0.1", "ring", 3 }, /* a reference of each member */
+        { "sgd:step=0.1", "complete", 0 },  { "choco:step=0.1", "ring", 3 }, /* references: own and 2 neighbours */
         { "cold:step=0.1", "ring", 6 }, /* and a dual vector of each edge, and their sum */
         { "cold:step=0.1", "complete", 8 },
     };
@@ -255,12 +259,13 @@ visit(p2pi_memory_fn *fn)
         ck_ok(p2pi_engine_memory(swarm.engines[i], fn, &(cursor){ kept[i], kept[i] + KEPT_MAX }));
 }
 
-/* Every method, and compressors whose memory layers as small as these have not by default. */
+/* Specs to test besides the registered methods. At their default ranks, they keep no state for such small layers. */
 static const char *const low_ranks[] = { "powersgd:up=powersgd:rank=1", "powersgd+:up=(powersgd+:rank=1,tau=4)",
                                          "acpsgd:up=(acpsgd:rank=1,memory=own)", "laser:rank=1",
                                          "greedylore:up=(greedylore:rank=1,tau=4,memory=own)" };
 enum { LOW_RANKS = sizeof low_ranks / sizeof *low_ranks };
 
+/* A new swarm that continues from the state after three rounds must end bitwise equal to the uninterrupted one. */
 START_TEST(a_checkpoint_changes_nothing)
 {
     const char *method = _i < LOW_RANKS ? low_ranks[_i] : p2pi_method_entry((size_t)_i - LOW_RANKS)->name;

@@ -51,7 +51,11 @@ model(size_t node)
     return p2pi_engine_iterate(t.swarm.engines[node]).data;
 }
 
-/* comp-(2, 15) of 20 entries has bias 1/2 and variance 6.5. */
+/*
+ * The compressor keeps 2 random entries of the 15 largest of 20, which gives the bias b = sqrt(5 / 20) = 1/2 and the
+ * variance v = 15 / 2 - 1 = 6.5. EF-BV sets lam = (1 - b) / ((1 - b)^2 + v). nu has v / N in place of v, unless the
+ * nodes share their random numbers.
+ */
 START_TEST(ef_bv_uses_bias_and_variance)
 {
     run("ef-bv", "rtopk:k=2,ratio=7.5,scale=1", 0);
@@ -128,6 +132,10 @@ static const struct {
                       { "randk:k=10", 0.1, 0 },
                       { "randk:k=2", 0.05, 0 } };
 
+/*
+ * The paper uses lam = 0.1 and beta = eta = 1. Rand-k has the variance 20 / k - 1. From a variance of 1 (k = 10), the
+ * error feedback would grow, so eta is 0. A variance above 4 (k = 2) also needs a smaller lam.
+ */
 START_TEST(dore_has_the_constants_of_its_paper_if_they_are_stable)
 {
     run("dore", dore_defaults[_i].compressor, 0);
@@ -166,6 +174,7 @@ START_TEST(adacgd_uses_its_default_levels)
 }
 END_TEST
 
+/* Without compression, liec-sgd equals sgd, provided that it applies the same step size schedule. */
 START_TEST(liec_follows_a_schedule)
 {
     double x[D];
@@ -193,7 +202,10 @@ coin_of(uint32_t round, double p)
     return u < p;
 }
 
-/* All nodes send the same half of the entries, doubled. Without compression, the old snapshot would cancel. */
+/*
+ * All nodes send the same half of the entries, doubled. Without compression, the old snapshot would cancel. Each
+ * entry must therefore match the update either with or without the compressed term q. w is the snapshot of x.
+ */
 START_TEST(optimistic_masha_follows_its_equations)
 {
     const double step = 0.01, p = 0.3, alpha = 0.7;

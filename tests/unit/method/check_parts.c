@@ -1,4 +1,10 @@
-/* Parts, threads, gradients of the driver, and options that change during a run. */
+/*
+ * The division of a vector into parts, each with its own messages and instance of the method. A part is either a
+ * group of whole layers or a chunk of fixed size. A window is a range of chunks that are in transit together.
+ *
+ * Other tests cover threads, step sizes that change during a run, and gradients that the driver (the engine's caller)
+ * supplies layer by layer. The task P2PI_TASK_TIME means that the engine is waiting for such a layer.
+ */
 #include "core/base/option_value.h"
 #include "core/compress/collective.h"
 #include "core/compress/pipeline/pipeline.h"
@@ -88,6 +94,7 @@ on(const char *graph, const char *method, const char *compressor)
                                  .convexity = 1 };
 }
 
+/* Starts a swarm with this many layers in each part, or with an undivided vector if `layers` is 0. */
 static p2p_status
 start(lockstep *swarm, p2pi_engine_config config, size_t layers, size_t threads)
 {
@@ -107,6 +114,7 @@ start_in_chunks(lockstep *swarm, p2pi_engine_config config, size_t threads)
     return start(swarm, config, 0, threads);
 }
 
+/* Runs the swarms `one` and `other` over these rounds, and returns whether their iterates are then identical. */
 static int
 end_equal(uint32_t first, uint32_t last)
 {
@@ -157,6 +165,10 @@ START_TEST(threads_do_not_change_the_result)
 }
 END_TEST
 
+/*
+ * Each of four nodes sends 2 random entries of each half of the vector. With equal random numbers, the halves would
+ * change in the same places, about 8. With independent ones, few of the 256 places coincide.
+ */
 START_TEST(parts_draw_different_random_numbers)
 {
     const double *x;
@@ -172,7 +184,10 @@ START_TEST(parts_draw_different_random_numbers)
 }
 END_TEST
 
-/* The point may be joined from parts. The problem must get it in other memory than the gradient. */
+/*
+ * P2P_PROBLEM_UPDATES declares the gradient to be the result of the application's own steps. The engine may have to
+ * assemble the point of evaluation from chunks, and `gradient` fails if it does so in the output vector.
+ */
 START_TEST(updates_change_no_result_of_local_steps)
 {
     static const char *const methods[] = { "streaming-diloco:tau=1,step=0.3",
@@ -197,7 +212,10 @@ START_TEST(updates_change_no_result_of_local_steps)
 }
 END_TEST
 
-/* dyna-cold and gt need a gradient for their first state. dyna-cold has no parts, and chooses its range by itself. */
+/*
+ * No gradient may be computed before round 0, although gt needs one for its initial state and dyna-cold for its
+ * quantiser's range. An edge then fails for five rounds. dyna-cold does not divide its vector.
+ */
 START_TEST(the_optimum_is_reached_after_a_failure_without_an_early_gradient)
 {
     static const char *const rows[][2] = { { "cold", "qinf:bits=4" },
@@ -230,6 +248,7 @@ start_scaled(void *self, p2p_context *m)
     return p2p_open(m, &c, &(p2p_collective_config){ .flags = P2P_SCALED });
 }
 
+/* P2P_SCALED wraps the compressor in scaled(). Wrapping it again for a part would fail, because it is then biased. */
 START_TEST(parts_scale_a_compressor_once)
 {
     static const p2p_method table = { .size = sizeof table,
@@ -267,6 +286,7 @@ next(p2pi_engine *engine)
     return task.kind;
 }
 
+/* Each part has two layers, and the last part is sent first. SIZE_MAX reports all remaining layers as computed. */
 START_TEST(a_part_is_sent_when_its_layers_are_final)
 {
     p2pi_engine_config config = on("ring", "choco", "sign");
@@ -292,6 +312,7 @@ START_TEST(a_part_is_sent_when_its_layers_are_final)
 }
 END_TEST
 
+/* The last chunk begins one entry before the middle, so the upper half of the layers is not enough to send it. */
 START_TEST(a_chunk_waits_for_the_layer_that_it_cuts)
 {
     p2pi_engine_config config = on("ring", "choco", "identity");
@@ -312,6 +333,7 @@ START_TEST(a_chunk_waits_for_the_layer_that_it_cuts)
 }
 END_TEST
 
+/* A percentage can apply to each chunk. An absolute count, or compression by layer, prevents chunks. */
 START_TEST(chunks_keep_the_meaning_of_a_compressor)
 {
     static const char *const specs[] = { "topk:k=25%", "topk:k=10", "topk:k=200", "randk:k=10", "layers(sign)" };
@@ -321,6 +343,7 @@ START_TEST(chunks_keep_the_meaning_of_a_compressor)
 }
 END_TEST
 
+/* Delivers this message from both of node 0's neighbours on the ring. */
 static void
 hand_to_first_node(uint32_t number)
 {
@@ -330,6 +353,7 @@ hand_to_first_node(uint32_t number)
     ck_ok(p2pi_engine_mix(one.engines[0]));
 }
 
+/* Message 0 holds the last chunk, which must reach its final value before the other messages arrive. */
 START_TEST(a_chunk_is_mixed_while_others_travel)
 {
     const p2pi_engine_config config = on("ring", "cold", "identity");
@@ -351,6 +375,7 @@ START_TEST(a_chunk_is_mixed_while_others_travel)
 }
 END_TEST
 
+/* Only one chunk is delivered, and only to node 0, before all edges fail. Restoring them must rebalance the duals. */
 START_TEST(a_failure_within_a_hop_keeps_the_optimum)
 {
     double optimum[DIM] = { 0 };
@@ -385,7 +410,11 @@ START_TEST(an_infinite_gradient_in_a_chunk_is_named_in_its_round)
 }
 END_TEST
 
-/* 64 chunks are one vector, and 4 nodes send. */
+/*
+ * The vector has 64 chunks, and a node holds the messages of 4 senders. A budget of 4 vectors, or none (0), allows a
+ * single window. Otherwise two windows must fit, because a neighbour can be one hop ahead, so each has 64 / 4 / 2 = 8
+ * chunks per vector of the budget.
+ */
 START_TEST(two_hops_keep_the_budget_of_the_windows)
 {
     static const struct {
@@ -461,7 +490,10 @@ START_TEST(entries_beyond_2_to_the_32_are_sent)
 }
 END_TEST
 
-/* The error of qsgd grows with the length. A count prevents chunks, so the whole vector is started after all. */
+/*
+ * The automatic parameters depend on the length for both compressors. With qsgd (_i = 1), a long vector is chunked
+ * and gets those of two chunks. The count k=10 prevents chunks, so the parameters then differ.
+ */
 START_TEST(a_long_vector_has_the_parameters_of_two_chunks)
 {
     const char *compressor = _i ? "qsgd:levels=500" : "topk:k=10";
@@ -504,7 +536,10 @@ encode_sines(p2p_compressor *compressor, size_t dim, uint8_t *message)
     return len;
 }
 
-/* The second length replaces the shared arrays, and the third one uses them too. */
+/*
+ * The second compressor needs larger work arrays than the pool has, and the third reuses them. Each must still
+ * produce the same message as a compressor with private arrays.
+ */
 START_TEST(compressors_of_other_lengths_share_their_work_memory)
 {
     static const char *const specs[] = { "qinf:bits=4", "topk:k=10%+sign", "randk:k=10%" };
@@ -538,6 +573,7 @@ provide(void *user, size_t place, size_t len)
     return user;
 }
 
+/* The engine encodes into the buffer that `provide` returns, or into its own if that is NULL. */
 START_TEST(messages_go_where_the_driver_wants_them)
 {
     static uint8_t mine[1 + DIM * sizeof(double)];
@@ -570,7 +606,10 @@ START_TEST(a_delay_sends_before_the_gradient)
 }
 END_TEST
 
-/* Entry 0 has the curvature 1, and W takes the mean. */
+/*
+ * Follows entry 0, whose curvature is 1, on a complete graph. sgd (_i = 0) applies the previous round's mean
+ * gradient. The gossip methods add their own current gradient step to the mean of the previous iterates.
+ */
 START_TEST(a_delay_follows_its_equations)
 {
     double target = 0, mean = 0, own = 0, late = 0;
@@ -599,7 +638,10 @@ has_option_step(const p2p_method *table)
     return step != NULL && step->offset == offsetof(p2p_method_options, step);
 }
 
-/* A method that has copied its step size in start would ignore a schedule. */
+/*
+ * A method that has copied its step size in start would ignore a schedule. The step size of one of two equal swarms
+ * is changed, so their iterates must differ. The minimum of 90 keeps the test from passing by skipping most methods.
+ */
 START_TEST(every_method_follows_a_new_step_size)
 {
     p2pi_engine_config config = on("star", NULL, NULL);

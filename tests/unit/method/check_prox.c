@@ -132,7 +132,7 @@ START_TEST(composite_problems_are_solved)
 }
 END_TEST
 
-/* Methods that end near the optimum of f do so for f + psi, too: nids, which is exact, finds it. */
+/* dgd is inexact, and must come within an empirical 2 % of the regularised optimum that the exact nids finds. */
 START_TEST(approximate_methods_take_proximal_steps)
 {
     static const char *const methods[] = { "dgd:schedule=inv,slope=0.01", "dgd:order=atc,schedule=inv,slope=0.01",
@@ -184,7 +184,10 @@ hvp_in_units(void *user, p2p_view x, p2p_view v, p2p_vec h)
     return P2P_OK;
 }
 
-/* A simplex joins the entries, so they must not get different step sizes. */
+/*
+ * The unconstrained optimum is x_k = 1 / unit_k. Bounds clip it, and the 1-norm lowers it by lambda / unit_k^2. The
+ * simplex does the same with a multiplier near 1e-3. It couples the entries, so they must share one step size.
+ */
 START_TEST(proximal_newton_keeps_to_sets_and_bounds)
 {
     static const double upper[] = { INFINITY, 0.25, INFINITY };

@@ -1,11 +1,15 @@
-/* Rates: what spec and papers promise for given parameters, and that automatic ones converge everywhere. */
+/*
+ * Convergence of the gossip methods with explicit and automatic parameters. "/L" divides a number by the smoothness
+ * constant. trial_reach(&t, error, rounds) fails unless the relative error is reached in time.
+ */
 #include "trial.h"
 
 #include <math.h>
 
 /*
- * ring(8), Quadratic(8, 20, seed 1), x0 = 0: rounds and bits over all links to a relative error of 1e-6, rounds to 1e-10;
- * the values come from another implementation of the same recursions, which sampled every fourth round.
+ * `rounds` and `bits` (summed over all links) are the cost of a relative error of 1e-6, and `exact` is the number of
+ * rounds to 1e-10. The values come from an independent implementation that measured every fourth round, hence the
+ * tolerance of 4 rounds.
  */
 static const struct {
     const char *method, *compressor;
@@ -68,7 +72,7 @@ START_TEST(steps_that_shrink_keep_the_optimum)
 }
 END_TEST
 
-/* The distance at which noise keeps a method that has its 3000 rounds behind it. */
+/* Returns the relative error after 3000 rounds with minibatches of 8 samples. */
 static double
 noisy_error(trial *t, const char *method)
 {
@@ -156,7 +160,7 @@ START_TEST(without_loss_they_are_the_uncompressed_methods)
 }
 END_TEST
 
-/* breast_cancer, lambda 0.01, ring(8): kappa 300, bound by optimisation, not by compression. */
+/* The condition number L / lambda = 300 limits the rate, so different compressors need similar numbers of rounds. */
 START_TEST(logistic_regression_in_the_rounds_of_the_spec)
 {
     static const struct {
@@ -281,7 +285,7 @@ START_TEST(single_precision_runs)
 }
 END_TEST
 
-/* Every method that takes the compressor runs alone, and on its own function's optimum where it is exact. */
+/* A node without neighbours must reach the optimum of its own function. */
 START_TEST(a_swarm_of_one)
 {
     static const struct {

@@ -1,4 +1,11 @@
-/* The automatic step size of robust SGD, against the attack step-rule, on noisy quadratics. */
+/*
+ * The automatic step size of robust SGD, on noisy quadratics. Two of seven nodes may forge its statistics.
+ *
+ * An entry's step size is proportional to a common step "length", divided by the entry's "size" (the root mean square
+ * of its gradients). The "brake" is a running sum of <gradient, x_0 - x>. While it is positive, the gradients lead
+ * outwards and the length may grow. Otherwise the nodes add a "pull" towards x_0. The nodes vote on the length and
+ * the brake by trimmed means, and pool their sizes.
+ */
 #include "core/attack/attack.h"
 #include "trial.h"
 
@@ -221,7 +228,9 @@ START_TEST(the_pull_leads_towards_the_initial_point)
 }
 END_TEST
 
-/* Its `origin` is the model with which it joined. */
+/*
+ * Clearing node 0's state imitates a late join. Such a node knows only the model with which it joined, and not x_0.
+ */
 START_TEST(a_node_that_joins_does_not_pull)
 {
     start(methods[_i], "trimmed-mean:f=2");
@@ -235,7 +244,7 @@ START_TEST(a_node_that_joins_does_not_pull)
 }
 END_TEST
 
-/* Node 0 keeps two honest neighbours and one attacker, so it has 2 f values. */
+/* Node 0 keeps two honest neighbours and one attacker, so it has 4 values, whereas trimming needs 2 f + 1 = 5. */
 START_TEST(a_node_with_too_few_values_uses_its_own)
 {
     task.weight[0] = 100;

@@ -77,6 +77,7 @@ total(const char *name, size_t k)
     return sum;
 }
 
+/* Each node's push-sum weight "w" (its share) starts at 1, and mixing only moves weight between the nodes. */
 START_TEST(shares_of_the_push_sum_stay_n)
 {
     trial_open(&t, (trial_setup){
@@ -132,6 +133,7 @@ START_TEST(gradient_tracking_is_push_pull)
 }
 END_TEST
 
+/* Node 0 gets a vector from node 1, although the directed edge leads from 0 to 1. */
 START_TEST(push_pull_accepts_no_vector_against_an_edge)
 {
     const uint8_t vector[1 + 20 * sizeof(double)] = { 0 };
@@ -145,7 +147,7 @@ START_TEST(push_pull_accepts_no_vector_against_an_edge)
 }
 END_TEST
 
-/* With a decaying step the push ends at the optimum. */
+/* Push-sum corrects for the uneven weights, so sgp approaches the optimum as its step size decays. */
 START_TEST(push_finds_the_optimum_of_an_uneven_graph)
 {
     open_uneven_graph();
@@ -177,7 +179,7 @@ START_TEST(one_peer_averages_eight_nodes_in_three_rounds)
 }
 END_TEST
 
-/* One vector a round and node, however many may talk to each other. */
+/* In each of 10 rounds, each of 8 nodes sends 20 doubles to just one of its neighbours. */
 START_TEST(an_edge_that_is_not_in_use_carries_nothing)
 {
     uint8_t vector[1 + 20 * sizeof(double)] = { 0 };
@@ -188,7 +190,7 @@ START_TEST(an_edge_that_is_not_in_use_carries_nothing)
     ck_ok(lockstep_rounds(&t.swarm, 0, 10));
     ck_assert(t.swarm.bits_sent == 10.0 * 8 * 20 * 64);
     ck_ok(lockstep_begin(&t.swarm, 0, 10));
-    while (p2p_topology_at(t.topology, 0).peers[idle] == 6) /* 0 - 2: the one that is heard in round 10 */
+    while (p2p_topology_at(t.topology, 0).peers[idle] == 6) /* node 0's sender in round 10 */
         idle++;
     ck_fails(lockstep_hand(t.swarm.engines[0], idle, 0, vector, sizeof vector), P2P_EPROTO,
              "an edge that round 10 does not use");
@@ -196,6 +198,7 @@ START_TEST(an_edge_that_is_not_in_use_carries_nothing)
 }
 END_TEST
 
+/* Message 1 of sgp holds the push-sum weight as a double. It arrives as 0, and then truncated. */
 START_TEST(shares_that_are_not_positive_are_refused)
 {
     static const uint8_t zero[8] = { 0 };

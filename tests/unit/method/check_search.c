@@ -1,4 +1,8 @@
-/* The search for automatic parameters, and the rules that need no search. */
+/*
+ * Automatic parameters. A method's formulas are worst-case bounds, so a search tries multiples of their values on a
+ * synthetic problem (the surrogate). It confirms the fastest in longer, "hard" trials on other surrogates.
+ * factors.of[0] is the resulting multiplier of the step size. Limits on errors and factors are empirical.
+ */
 #include "trial.h"
 
 #include "core/search/search.h"
@@ -46,7 +50,10 @@ START_TEST(the_search_saves_two_thirds_of_the_rounds)
 }
 END_TEST
 
-/* Only the hard trial with one block shows that the fastest step size of the first surrogate diverges here. */
+/*
+ * Similar nodes make the same compression errors, which add up. The fastest step size on the surrogate diverges here,
+ * and only the hard trial with almost equal nodes detects that.
+ */
 START_TEST(delays_of_similar_nodes_are_safe)
 {
     trial_open_logistic(&t, "star", 8, "ridge:lambda=0.03", "sample:breast-cancer");
@@ -62,7 +69,10 @@ START_TEST(gains_are_safe_on_a_flat_loss)
 }
 END_TEST
 
-/* The error of x_0 is 1. An all-reduce, as in scalecom, has private compressors. */
+/*
+ * With the formula's step size, the error rises above its initial value of 1. scalecom covers the all-reduce, in
+ * which each node has its own compressor object.
+ */
 START_TEST(an_unstable_step_size_is_reduced)
 {
     static const char *const methods[] = { "qsparse-local", "scalecom", "sgd:up=topk:k=1" };
@@ -103,6 +113,7 @@ START_TEST(a_method_for_games_is_searched_on_a_minimisation)
 }
 END_TEST
 
+/* Adam's step size has the unit of x, which the surrogate does not know, so it must keep its default. */
 START_TEST(the_scale_of_x_is_not_guessed)
 {
     trial_open_logistic(&t, "star", 4, "ridge:lambda=0.03", "sample:heart");
@@ -180,7 +191,10 @@ START_TEST(the_search_does_not_call_the_application)
 }
 END_TEST
 
-/* Many blocks differ between the nodes here. A larger step size must still reduce the error of the surrogate faster. */
+/*
+ * The formula's step size is far too small here. The search must raise it, although many blocks of the surrogate's
+ * coordinates differ between the nodes.
+ */
 START_TEST(the_search_leaves_a_tiny_step_size)
 {
     p2pi_engine_config config = {
@@ -198,7 +212,10 @@ START_TEST(the_search_leaves_a_tiny_step_size)
 }
 END_TEST
 
-/* A trial with all entries would exceed the budget. The formula of 3pcv2 shrinks with the square root of the dimension. */
+/*
+ * A trial with all entries would exceed the search's budget. The formula's step size for 3pcv2 shrinks with the
+ * square root of the dimension, so 256 times the entries need about 16 times the factor.
+ */
 START_TEST(long_vectors_are_searched_on_short_ones)
 {
     p2pi_engine_config config = {
@@ -219,6 +236,10 @@ START_TEST(long_vectors_are_searched_on_short_ones)
 }
 END_TEST
 
+/*
+ * With exact gradients, the momentum and the number of local steps follow from sqrt(mu / L). With minibatches, or
+ * with compression in nesterov, they have fixed defaults.
+ */
 START_TEST(rules_follow_the_condition_number)
 {
     double q;
@@ -235,6 +256,7 @@ START_TEST(rules_follow_the_condition_number)
 }
 END_TEST
 
+/* Exact averaging takes one round on a complete graph, and log2(8) = 3 rounds on the one-peer graph. */
 START_TEST(uncompressed_gossip_averages_at_once)
 {
     trial_open(&t,
@@ -253,7 +275,9 @@ START_TEST(an_adaptive_sparsifier_is_scaled)
 }
 END_TEST
 
-/* The method uses the gradient as scratch memory. */
+/*
+ * The method uses the gradient vector as scratch memory, so it must be cleared in each round for x to stay bounded.
+ */
 START_TEST(the_gradient_of_a_consensus_stays_zero)
 {
     trial_open(&t, (trial_setup){ .topology = "star", .nodes = 6, .problem = "consensus:dim=2", .seed = 1 });

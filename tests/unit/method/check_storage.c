@@ -35,7 +35,7 @@ remove_echoes(void)
     }
 }
 
-/* With long vectors, a node uses the echoes of the messages. Without echoes, it decodes the messages again. */
+/* An echo is a cached form of a long message that decodes faster. Turning echoes off must not change the iterates. */
 START_TEST(echoes_give_the_iterates_of_the_messages)
 {
     static double full[5000];
@@ -56,7 +56,7 @@ START_TEST(echoes_give_the_iterates_of_the_messages)
 }
 END_TEST
 
-/* Node 0 loses one edge in each round. It is then restored in the same way. */
+/* Node 0 loses its four edges in consecutive rounds from round 20, and regains them from round 300. */
 START_TEST(the_remaining_nodes_reach_their_optimum)
 {
     static const size_t neighbour[] = { 1, 2, 3, 6 };
@@ -101,6 +101,9 @@ START_TEST(an_invalid_message_is_refused)
 }
 END_TEST
 
+/*
+ * Both methods store x and a reference vector for each node. cold adds a dual for each of its 2 edges, and their sum.
+ */
 START_TEST(the_state_has_its_documented_size)
 {
     enum { LONG = 2500000 };
@@ -130,6 +133,9 @@ START_TEST(the_state_has_its_documented_size)
 }
 END_TEST
 
+/*
+ * The detector stores only 8 of the 100 entries. Entry 99 is not among them, so it must be noticed through the norm.
+ */
 START_TEST(divergence_shows_outside_of_the_sample)
 {
     double x[100] = { 1 }, sample[8];
@@ -146,7 +152,7 @@ START_TEST(divergence_shows_outside_of_the_sample)
 }
 END_TEST
 
-/* The check reads four quarters, and then a rest of whole strips and of single entries. */
+/* The length exercises all three loops of the check: four quarters at once, whole SIMD strips, and single entries. */
 START_TEST(the_check_of_a_message_sees_each_entry)
 {
     enum { ENTRIES = 4 * 64 + 32 + 5 };

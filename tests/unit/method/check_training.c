@@ -91,7 +91,7 @@ static const struct {
     { "compose:step=0.05,optimiser=lans,up=sign,down=same", "clan:step=0.05" },
     { "compose:step=0.1/L,source=global-momentum,up=topk:k=4", "gmc:step=0.1/L,up=topk:k=4" },
     { "compose:step=0.01,source=momentum,collective=majority", "signum-mv:step=0.01" },
-    /* Memories of gradients that follow the step are memories of steps. */
+    /* Rescaling the error memory whenever the step size changes is the same as storing errors of steps. */
     { "compose:step=0.1/L,schedule=inv,slope=0.1,source=global-momentum,momentum=0,up=topk:k=4",
       "sgd:step=0.1/L,schedule=inv,slope=0.1,ef-rescale=yes,up=topk:k=4" },
     { "compose:step=0.1/L,source=gate,up=qinf:bits=4", "fedcomgate:step=0.1/L" },

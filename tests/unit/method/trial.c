@@ -182,7 +182,7 @@ trial_optimum(trial *t, const int *is_in)
     }
 }
 
-/* "step=0.2/L,..." to "step=0.0200...,...", and the same with "/M". */
+/* Evaluates "/L" or "/M" in a spec. For example, "step=0.2/L" becomes "step=0.02" if L = 10. */
 static void
 expand(const trial *t, const char *method, char *text, size_t cap)
 {
