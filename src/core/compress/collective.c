@@ -108,7 +108,7 @@ reduce_reals(p2pi_reduction op, p2p_vec a, p2p_view b)
     }
 }
 
-/* One chunk. */
+/* Takes the elementwise minimum or maximum of at most P2PI_CHUNK packed integers. */
 static void
 reduce_packed(const p2pi_stage *stage, size_t at, size_t n, uint8_t *into, const uint8_t *other)
 {

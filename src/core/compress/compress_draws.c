@@ -82,7 +82,8 @@ entry_at(const struct p2pi_swap *slot, size_t place)
     return slot->place != 0 ? slot->entry : (uint32_t)place;
 }
 
-/* Do the steps of the permutation from its end down, and mark the entries that they move there. */
+/* Runs the first k steps of a Fisher-Yates shuffle from the end of the array, and marks the chosen entries. The array
+ * is implicit: a hash table stores only the entries that have moved. */
 static void
 mark_tail(p2pi_subset *self, p2p_random *r, size_t k)
 {

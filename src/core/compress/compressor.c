@@ -1,6 +1,6 @@
-/*
- * The public compressor interface. It wraps an arena-allocated codec with the validation that every compressor needs.
- */
+/* The public compressor interface. It wraps an arena-allocated codec with the validation that every compressor needs.
+ * A "lean" message omits what the configuration implies, whereas a "frame" is self-describing. An "echo" is a local
+ * copy of a message without entropy coding, which is faster to decode (echo.h). */
 #include <p2popt/compressor.h>
 #include <p2popt/internal/compressor_frames.h>
 

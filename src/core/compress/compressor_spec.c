@@ -22,7 +22,7 @@
 
 enum { DEEPEST = 4, OPERAND_COMP = 4 };
 
-/* Where a codec is opened: its streams are numbered from comp, it stands in that many others. */
+/* The context in which a codec is opened. `comp` is its first random stream, and `depth` its nesting depth. */
 typedef struct {
     const p2p_shape *shape; /* NULL: the text is only read */
     p2pi_layers layers;
@@ -33,7 +33,7 @@ typedef struct {
 
 static p2p_status open_span(p2pi_codec **out, p2pi_span spec, codec_place at);
 
-/* elias is another word for gamma: one configuration has one text. */
+/* Replaces code=elias by its synonym gamma, so that equal configurations have the same canonical spec. */
 static void
 settle_words(const p2pi_choice *part)
 {
@@ -59,7 +59,7 @@ choose(p2pi_choice *out, p2pi_span name, p2pi_span options, p2pi_arena *arena)
     return P2P_OK;
 }
 
-/* A part's text, where the name may stand for another name and options. */
+/* Parses "name:options", after expanding the name if it is an alias. */
 static p2p_status
 choose_part(p2pi_choice *out, p2pi_span part, p2pi_arena *arena)
 {
@@ -203,7 +203,8 @@ choose_scheme(p2pi_codec *c, p2pi_span spec, size_t open, codec_place at)
     return P2P_OK;
 }
 
-/* The last "+" outside of parentheses with the name of a scheme behind it that follows what it is around. */
+/* Returns the offset of the last "+" outside parentheses that appends a scheme, as in "topk+lhc", or else
+ * spec.len. */
 static size_t
 find_follower(p2pi_span spec)
 {

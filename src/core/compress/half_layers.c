@@ -7,7 +7,8 @@
 
 enum { HALF = P2P_LAYER_F16 | P2P_LAYER_BF16 };
 
-/* Returns 1 if an option has changed. Value 0 of vt is auto. */
+/* Sets the wire format (option vt) to `real` in every sparsifier that sends unquantised values and still has vt=auto,
+ * which is stored as 0. Returns 1 if an option has changed. */
 static int
 narrow(const p2pi_codec *c, p2pi_real real)
 {

@@ -1,8 +1,7 @@
-/*
- * Generating Gaussian numbers costs much more than compressing them, so a long test vector is assembled from pieces
- * of one sample. It must still have the full length, because the error of many compressors depends on the dimension;
- * that of qsgd grows with its square root.
- */
+/* Estimates a compressor's relative squared error on Gaussian test vectors (measured_error.h). Generating Gaussian
+ * numbers costs much more than compressing them, so a long test vector is assembled from pieces of one sample. It
+ * must still have the full length, because the error of many compressors depends on the dimension; that of qsgd grows
+ * with its square root. */
 #include "core/compress/measured_error.h"
 
 #include "core/base/numeric/flush.h"

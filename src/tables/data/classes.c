@@ -70,6 +70,8 @@ refuse_labels(const p2pi_classes *c, const char *expected)
                     c->high > (double)c->count ? "; in a CSV file, text=COLUMN treats any values as classes" : "");
 }
 
+/* Finds the map label * scale + shift that takes the labels -1/+1, 0/1 or 1/2 to -1/+1. `partial` means that only one
+ * node's labels are known, in which case 1/2 is rejected because the label 1 would be ambiguous. */
 p2p_status
 p2pi_classes_signs(const p2pi_classes *self, double *scale, double *shift)
 {
@@ -89,6 +91,7 @@ p2pi_classes_signs(const p2pi_classes *self, double *scale, double *shift)
     return refuse_labels(self, "two classes: -1 and +1, 0 and 1, or 1 and 2; softmax takes more classes");
 }
 
+/* Returns true if the two labels leave no doubt that `yes` is the positive class (the "event"). */
 bool
 p2pi_event_is_evident(const char *no, const char *yes)
 {

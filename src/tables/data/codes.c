@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+/* Counts a value. A count above P2PI_CODES_MAX marks a column with too many distinct values. */
 void
 p2pi_codes_add(p2pi_codes *self, double value)
 {

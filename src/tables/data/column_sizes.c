@@ -11,7 +11,7 @@
 #include <math.h>
 #include <sys/param.h>
 
-/* The power of 2 that is nearest to the root. It needs no logarithm, whose last bit depends on the machine. */
+/* Returns log2(sqrt(square)), rounded to an integer. It avoids log2(), whose last bit depends on the machine. */
 static int8_t
 exponent_of_root(double square)
 {
@@ -63,7 +63,7 @@ p2pi_column_sizes_forget_rare_means(p2pi_column_sizes *self, double rows, double
     self->mean_count = kept;
 }
 
-/* Take the memory for these numbers of sizes and of means. There is no mean yet. */
+/* Allocates `count` sizes and an empty list with capacity for `means` means. */
 static p2p_status
 reserve(p2pi_column_sizes *self, size_t count, size_t means, p2pi_arena *arena)
 {
@@ -100,10 +100,8 @@ has_mean(const p2pi_column_sizes *self, size_t next, size_t k)
     return next < self->mean_count && self->means[next].feature == k;
 }
 
-/*
- * *next is the first mean that is not yet taken. A rare feature counts with the mean 0, and its size as the
- * deviation.
- */
+/* Returns the mean and variance of feature k, and advances the cursor *next through self->means. A rare feature has
+ * no entry, and is given mean 0 and its root mean square as the standard deviation. */
 static p2pi_column_mean
 take_mean(const p2pi_column_sizes *self, size_t *next, size_t k)
 {
@@ -127,7 +125,8 @@ pool(p2pi_column_mean a, p2pi_column_mean b, double share)
                                (1 - share) * (a.variance + share * apart * apart) + share * b.variance };
 }
 
-/* A feature keeps its mean if it is frequent at one site. */
+/* Merges `other`, which has the fraction `share` of the combined rows. A feature keeps its mean if it is frequent on
+ * either side. */
 p2p_status
 p2pi_column_sizes_join(p2pi_column_sizes *self, const p2pi_column_sizes *other, double share, p2pi_arena *arena)
 {

@@ -19,7 +19,7 @@
 enum { ROWS_FACTOR = 4, WIDTH_FACTOR = 2 };
 
 typedef struct {
-    const p2pi_profile **site; /* without gaps */
+    const p2pi_profile **site; /* only the sites that have a profile */
     size_t count, f;
     const p2pi_profile *usual;
     double *values; /* scratch: one for each site */
@@ -54,7 +54,8 @@ largest_confirmed(const profile_list *e, size_t count)
     return e->values[count - 1 - e->f];
 }
 
-/* Equal values give exactly this value, so a constant column keeps the variance 0. */
+/* Averages the distances from the largest kept value, so that equal values cause no rounding error and a constant
+ * column keeps variance 0. */
 static double
 trimmed_mean(const profile_list *e, size_t count)
 {
@@ -117,7 +118,8 @@ confirm_numbers(const profile_list *e, size_t i, p2pi_profile *out)
     return P2P_OK;
 }
 
-/* A site lists a level only once. The numbers of rows of a level are not confirmed, and are set to 1. */
+/* Keeps the levels that more than f sites have. A site lists each level once, so the length of a run in the sorted
+ * list is its number of sites. The row counts of the levels are not confirmed, and are set to 1. */
 static p2p_status
 confirm_levels(const profile_list *e, size_t i, p2pi_column_profile *out)
 {
@@ -254,7 +256,7 @@ values_at(const p2pi_site_profiles *sites, size_t rank, const p2pi_profile *whol
     return c->count > 0 || c->level_count > 0 ? c : NULL;
 }
 
-/* Returns true if the site has this level. Without a level, it must have another number than `usual`. */
+/* Returns true if the site has this level or, if level is NULL, any number other than `usual`. */
 static bool
 has_own_values(const p2pi_column_profile *c, const char *level, double usual)
 {

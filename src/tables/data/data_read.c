@@ -202,7 +202,8 @@ read_by_profile(p2p_data **out, p2pi_scan *s, const p2pi_profile *profile, const
     return p2pi_class_shares_take(*out, profile);
 }
 
-/* swarm: as the caller has given it. shard: the rows to store. */
+/* Reads from a file that all nodes share. `shard` selects the rows to store. `swarm` is the caller's original
+ * request, which differs for P2P_ALL_RANKS and defines the sites for statistics that tolerate f faulty ones. */
 static p2p_status
 read_common(p2p_data **out, p2pi_scan *s, const p2p_shard *swarm, const p2p_shard *shard, const char *column,
             size_t f)
@@ -269,6 +270,8 @@ has_level(const p2pi_column_profile *column, const char *level)
                                               sizeof *column->tallies, p2pi_tally_order) != NULL;
 }
 
+/* Lists in whole->dropped the levels of this site that get no feature, because the robustly pooled statistics
+ * (`confirmed`) lack them. */
 p2p_status
 p2pi_site_note_confirmed(p2p_data *data, const p2pi_profile *own, const p2pi_profile *confirmed)
 {

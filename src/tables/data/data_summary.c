@@ -11,7 +11,7 @@ static const double apart = 1e3; /* ratio of the sizes of two features that make
 
 /* ---- the summary */
 
-/* Integers with many gaps between them are probably no classes. */
+/* Integer labels with more than one gap in their range are probably not classes. */
 static size_t
 count_classes(const p2pi_profile *p)
 {
@@ -123,7 +123,7 @@ report_cells(p2pi_guesses *out, const p2pi_table *table)
         p2pi_guess(out, "text that is not UTF-8 is read as Latin-1; encoding=NAME selects another encoding");
 }
 
-/* Features that are 0 in all rows do not count. */
+/* Warns if the features differ greatly in magnitude, ignoring those that are 0 in all rows. */
 static void
 report_sizes(char *line, const p2pi_ranges *r)
 {

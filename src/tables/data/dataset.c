@@ -286,6 +286,7 @@ p2p_data_features(const p2p_data *self)
     return self->rows.cols;
 }
 
+/* The label-flipping attack: reverses the order of the classes, or negates numeric labels. */
 p2p_status
 p2pi_data_flip_labels(p2p_data *self)
 {

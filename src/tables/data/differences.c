@@ -18,6 +18,7 @@ order(const p2pi_difference *a, const p2pi_difference *b)
     return (a->rank > b->rank) - (a->rank < b->rank);
 }
 
+/* Inserts into the sorted list, dropping its last entry if it is full. Returns true if the list changed. */
 bool
 p2pi_differences_add(p2pi_differences *self, p2pi_difference difference)
 {
@@ -87,6 +88,7 @@ is_unprotected(const p2pi_differences *self, uint32_t column)
     return false;
 }
 
+/* Writes the warning for entry i. Returns false if another entry for the same column makes it redundant. */
 bool
 p2pi_differences_explain(const p2pi_differences *self, size_t i, const p2p_schema *schema, char text[P2PI_NOTICE_MAX])
 {

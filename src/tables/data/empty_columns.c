@@ -31,7 +31,8 @@ check_empty_columns(p2pi_survey *survey, p2p_missing missing)
     return P2P_OK;
 }
 
-/* A pipe cannot be read again. */
+/* Reads the file again and returns an error if a required column is empty. A pipe is skipped, because it can be read
+ * only once. */
 p2p_status
 p2pi_empty_column_refuse(const char *path, p2pi_table_owner *owner)
 {

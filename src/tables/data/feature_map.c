@@ -7,7 +7,7 @@
 typedef struct {
     p2p_column column;
     size_t source;  /* column of the profile */
-    uint32_t first; /* feature */
+    uint32_t first; /* index of its first feature */
     int keeps_zero;
     size_t known;   /* levels of the file */
     double *places; /* by number of these levels: index in the schema, or NaN */
@@ -103,7 +103,8 @@ p2pi_features_new(p2pi_features **out, p2pi_scan *scan, const p2p_schema *schema
     return p2pi_scan_is_table(scan) ? prepare_columns(self, scan, schema) : check_sparse(scan, schema);
 }
 
-/* A missing value has no place. A file that has changed since the scan may also have new levels. */
+/* Returns the schema's index of a level of the file, or NaN for a missing value or an unknown level. The file may
+ * have gained levels since the scan. */
 static double
 place_of(const conversion *self, double level)
 {

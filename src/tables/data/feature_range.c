@@ -35,6 +35,7 @@ p2pi_ranges_add(p2pi_ranges *self, const p2pi_record *row)
     self->rows++;
 }
 
+/* Extends the ranges to the zeros that sparse rows omit. */
 void
 p2pi_ranges_end(p2pi_ranges *self)
 {

@@ -30,6 +30,7 @@ p2pi_guess_warn(p2pi_guesses *self, const char *text)
     p2pi_print(self->text[self->warnings++], P2PI_NOTICE_MAX, "%s", text);
 }
 
+/* Records the name of the column that caused an error, truncated at a UTF-8 character boundary. */
 void
 p2pi_guess_blame(p2pi_guesses *self, p2pi_span name)
 {

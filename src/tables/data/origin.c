@@ -90,7 +90,7 @@ read_forced(p2pi_origin *o, p2pi_span rest)
     return set_path(o, rest.at);
 }
 
-/* By the end of the name, or by the parts that a name without an end stands for. */
+/* Infers the format from the file's suffix or, for a data set split into files such as PATH.1of3.csv, from theirs. */
 static p2p_status
 guess_format(p2pi_origin *o, const char *path)
 {

@@ -1,9 +1,8 @@
-/*
- * Partitioning schemes. Most of them order the N rows and cut the sequence into nearly equal pieces, so that node i
+/* Partitioning schemes. Most of them order the N rows and cut the sequence into nearly equal pieces, so that node i
  * of n receives entries floor(i N / n) to floor((i + 1) N / n) - 1. Dirichlet partitioning (Hsu, Qi, Brown,
  * arXiv:1909.06335) instead draws each node's proportion of every class. Validation rows are held out first, and only
- * the remaining rows are partitioned.
- */
+ * the remaining rows are partitioned. In the result, node i has the rows order[cut[i]] to order[cut[i + 1] - 1], and
+ * the validation rows follow as piece n. */
 #include "tables/data/partition.h"
 
 #include "core/base/fail.h"
@@ -172,7 +171,8 @@ draw_shares(const partition_param *param, uint32_t class, size_t nodes, double *
         share[i] /= sum;
 }
 
-/* owner of every row of a class, rows in source order: node i takes what lies below its cumulative share. */
+/* Assigns consecutive runs of one class's rows to the nodes, in the proportions `share`. Sets owner[row], and counts
+ * each node's rows in `held`. */
 static void
 partition_class(const size_t *rows, size_t count, const double *share, size_t nodes, size_t *owner, size_t *held)
 {
@@ -191,7 +191,7 @@ partition_class(const size_t *rows, size_t count, const double *share, size_t no
     }
 }
 
-/* A node that came away empty takes the last row of the node that has most. */
+/* Gives each node without rows the last row of the node that has the most. */
 static void
 leave_none_empty(size_t nodes, size_t rows, size_t *owner, size_t *held)
 {
@@ -211,7 +211,7 @@ leave_none_empty(size_t nodes, size_t rows, size_t *owner, size_t *held)
     }
 }
 
-/* Every row to its owner's piece, in source order. */
+/* Groups the rows by owner with a stable counting sort. Overwrites the row counts in `held`. */
 static void
 gather(p2pi_partition *out, size_t rows, const size_t *owner, size_t *held)
 {

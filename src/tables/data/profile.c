@@ -33,6 +33,8 @@ p2pi_profile_set_levels(p2pi_column_profile *c, p2pi_arena *arena)
     return P2P_OK;
 }
 
+/* Returns the index of the feature column with this name, or 0 if there is none. The index `place` is tried first,
+ * and identifies the column if name is NULL. */
 size_t
 p2pi_profile_find(const p2pi_profile *self, const char *name, size_t place)
 {
@@ -142,7 +144,8 @@ p2pi_profile_schema(const p2pi_profile *self, p2pi_arena *arena, p2p_schema *out
     return describe_classes(self, arena, out);
 }
 
-/* The profile does not count zeros. It shows them only in a column of 0 and 1, whose squares equal its values. */
+/* Returns the magnitude of a scaled numeric column. The profile does not count non-zero values, so all values are
+ * assumed to be non-zero, except in a 0/1 column, which is recognised because its sum equals its sum of squares. */
 static p2pi_column_size
 size_of_numbers(const p2pi_profile *self, const p2pi_column_profile *c, const p2p_column *column)
 {

@@ -14,7 +14,8 @@
 /* Tolerances in comparing a site with the sum: a relative error of the mean, and a factor of the squares. */
 static const double MEAN_TOLERANCE = 1e-12, SQUARES_SLACK = 1.001;
 
-/* The width of LIBSVM text decides the memory of a node. Another site can enlarge it only this far. */
+/* The number of features in a LIBSVM file determines a node's memory use, so another site may raise it to at most
+ * WIDTH_FACTOR * width + WIDTH_MORE. */
 enum { WIDTH_FACTOR = 16, WIDTH_MORE = 1 << 20 };
 
 /* The column of b that corresponds to column i of a. */
@@ -94,7 +95,8 @@ p2pi_profile_compare(const p2pi_profile *a, const char *us, const p2pi_profile *
 
 /* ---- adding */
 
-/* Chan, Golub, LeVeque, The American Statistician 37, 1983. A large mean costs this formula no digits. */
+/* Pools the moments by the formula of Chan, Golub, LeVeque, The American Statistician 37, 1983, which avoids
+ * cancellation when the mean is large. */
 static void
 add_numbers(p2pi_column_profile *a, const p2pi_column_profile *b)
 {
@@ -109,7 +111,8 @@ add_numbers(p2pi_column_profile *a, const p2pi_column_profile *b)
     a->count += b->count;
 }
 
-/* Codes only serve the comparison of sites, so those beyond the limit are left out. */
+/* Merges two sorted lists of tallies. Those of a numeric column are used only to compare sites, so they are truncated
+ * at P2PI_LEVELS_MAX. */
 static p2p_status
 add_tallies(p2pi_column_profile *a, const p2pi_column_profile *b, p2pi_arena *arena)
 {

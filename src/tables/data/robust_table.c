@@ -32,7 +32,8 @@ make_partition(p2pi_partition *out, p2pi_scan *s, const p2p_shard *shard, const 
             .sites = { .column = column, .count = s->site_count, .names = s->site_names, .of_row = s->sites } });
 }
 
-/* The rows for validation are the site after the last node. */
+/* Sets owners[j] to the node that has row j, or to shard->nodes for a validation row. *are_copies becomes true if the
+ * shards overlap, as with shard=all. */
 static p2p_status
 find_owners(uint32_t *owners, p2pi_scan *s, const p2p_shard *shard, const char *column, bool *are_copies)
 {

@@ -170,7 +170,7 @@ complete_column(p2pi_scan *self, size_t i)
     return levels->count > 0 ? tally_levels(self, levels, c) : p2pi_codes_tally(&self->codes[i], c, self->arena);
 }
 
-/* Site 2 comes before site 10. */
+/* Orders numeric site names by value, so that 2 precedes 10, and then the other names alphabetically. */
 static int
 by_site(const void *a, const void *b)
 {
@@ -273,7 +273,8 @@ open_file(p2pi_scan *self, const char *site, const p2p_schema *schema)
     return p2pi_arena_status(self->arena);
 }
 
-/* One other spelling of a label would add a class, and the problem would then refuse the rows of all sites. */
+/* Rejects a label that is not among the classes listed in the configuration. A single misspelt label would add a
+ * class, and the problem would then reject the data at every site. */
 static p2p_status
 check_classes(p2pi_scan *self)
 {

@@ -1,7 +1,8 @@
-/*
- * Some heterogeneity is normal: one site has older patients, and another lacks a rare level. Each test therefore
- * requires both a difference that is implausible between real populations and enough rows to rule out chance.
- */
+/* Compares one site's column statistics with those of the other sites, to detect different units, spellings or codes
+ * (site_comparison.h). A "level" is a category of a text column, and a "code" is an integer that probably stands for
+ * a category. Its "tally" counts the `rows` that have it, `among` all values at the sites that have it. Some
+ * heterogeneity is normal: one site has older patients, and another lacks a rare level. Each test therefore requires
+ * both a difference that is implausible between real populations and enough rows to rule out chance. */
 #include "tables/data/site_comparison.h"
 
 #include "core/base/crc32.h"
@@ -23,7 +24,7 @@ static const double TOTAL_SPREAD_MAX = 1.25, WITHIN_SPREAD_MAX = 1.04;
 
 /* A value is absent by chance with a probability of about exp(-rows), if this number of rows is expected. */
 enum { ROWS_LIKELY = 3, ROWS_SURE = 5, ROWS_CERTAIN = 8 };
-enum { SPREAD_ROWS = 10 };              /* give a usable standard deviation */
+enum { SPREAD_ROWS = 10 };              /* rows needed for a usable standard deviation */
 static const double common_share = 0.1; /* of the rows */
 /* Chance gives a site another share of a class with a probability below 2 exp(-12) = 1e-5. This limit is a choice. */
 enum { CHANCE_EXPONENT = 12 };
@@ -60,7 +61,8 @@ count_values(const p2pi_column_profile *c)
     return values;
 }
 
-/* This reverses add_numbers of profile_sum.c. */
+/* Finds the moments of the other sites by removing this site from the pooled ones, which reverses add_numbers() in
+ * profile_sum.c. */
 static void
 find_moments(comparison *c)
 {
@@ -102,7 +104,8 @@ skip_separators(const char *word, const char *at)
     return at;
 }
 
-/* Digits must stand in the same places, because the range 1-2 is not the number 12. */
+/* Returns true if two words differ only in case and separators. A separator before a digit is significant, because
+ * the range 1-2 is not the number 12. */
 static bool
 are_twins(const char *a, const char *b)
 {
@@ -118,7 +121,8 @@ are_twins(const char *a, const char *b)
     }
 }
 
-/* The sites with the rarer spelling report it. */
+/* Returns true if a level of this site has another spelling that is at least as frequent, so that only the sites with
+ * the rarer spelling report it. */
 static bool
 has_twin(const comparison *c)
 {
@@ -206,7 +210,8 @@ varies_within_sites(const p2pi_column_profile *all)
     return all->within > 0;
 }
 
-/* The share of the other rows that differ from the only value here. For 0, it is the bound of Cantelli. */
+/* For a column that is constant at this site, estimates the fraction of the other sites' rows with a different value.
+ * If the constant is 0, this is Cantelli's lower bound mean^2 / (mean^2 + variance). */
 static double
 share_of_other_values(const comparison *c)
 {
@@ -252,11 +257,9 @@ count_hidden_rows(const comparison *c)
     return hidden;
 }
 
-/*
- * Swapped codes leave the set of classes as it is, so only classes that other sites have too count. Each hidden row
- * may have the class. Sites with one class each are sorted, and not swapped. See differences_of_sites and
- * small_sites_show_no_swapped_codes.
- */
+/* Detects swapped class codes from the class frequencies. A swap leaves the set of classes unchanged, so only classes
+ * that other sites also have are tested, allowing for any hidden row to be in the class. If every site has a single
+ * class, the data are merely sorted by label. Tests: differences_of_sites, small_sites_show_no_swapped_codes. */
 static bool
 has_other_frequencies(const comparison *c)
 {
@@ -302,7 +305,8 @@ is_multiple(const moments *large, const moments *small)
            (distance(large, small) >= 1 && fabs(log(of_spreads / of_means)) < fmin(distance(large, small) / 4, 0.5));
 }
 
-/* The profile of another site usually lacks the range, and then has low = high. */
+/* Returns true if this site's values reach at most one standard deviation past 0 on one side. The result is false if
+ * the range is unknown (low = high), as it usually is in statistics received from another site. */
 static bool
 is_one_sided(const comparison *c)
 {
@@ -326,7 +330,7 @@ has_other_spread(const comparison *c)
     return fabs(log(a->within / b->within)) >= fmax(log(2), 3 * sqrt(1 / a->count + 1 / b->count));
 }
 
-/* The mean and the spread of codes only show how frequent they are. */
+/* Columns of codes skip the ratio test, because their mean and spread only reflect the frequencies of the codes. */
 static bool
 has_other_units(const comparison *c)
 {
@@ -346,7 +350,8 @@ mean_spread(const comparison *c)
     return (c->all->spreads - c->own->spreads) / c->others.count;
 }
 
-/* If the other sites differ from each other, one of them may cause the difference. */
+/* Blames this site (UNITS) only if the other sites agree with each other. Otherwise one of them may be the cause, and
+ * the finding names no site (GROUPS). */
 static p2pi_difference_kind
 compare_units(const comparison *c)
 {
@@ -415,7 +420,8 @@ p2pi_site_compare(p2pi_differences *out, const p2pi_profile *site, uint32_t rank
     return st;
 }
 
-/* The columns may come in any order, so their checksums are added. Labels alone are often equal by design. */
+/* Returns a checksum that reveals two sites reading the same file. The column checksums are added, so their order is
+ * irrelevant. Statistics of the labels alone are often equal by design, and give 0. */
 uint32_t
 p2pi_site_digest(const p2pi_profile *site)
 {

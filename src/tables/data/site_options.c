@@ -41,7 +41,8 @@ p2pi_options_shared(const p2pi_origin *origin, const char *except)
     return spec;
 }
 
-/* The separator of a CSV file means nothing to a site with arrays. */
+/* Returns true if a shared option applies to this site's file. It does not if the site sets the option itself, or if
+ * it is a reading option that the file's format lacks, such as a delimiter for NumPy arrays. */
 static bool
 applies(p2pi_span key, const p2pi_origin *own)
 {

@@ -218,7 +218,8 @@ p2p_model_read(p2p_model **out, const char *path)
     return finish(out, st);
 }
 
-/* npz: the file of the arrays; NULL: it was not written. A name that is not valid UTF-8 cannot be stored. */
+/* Writes the JSON file, whose member "layers" names the array file `npz`, or is null if npz is NULL because writing
+ * it failed. A name that is not valid UTF-8 cannot be stored. */
 static p2p_status
 write_document(const p2p_model *self, const char *path, const char *npz)
 {

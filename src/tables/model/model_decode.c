@@ -172,7 +172,8 @@ take_layers(p2p_model *self, const char *path)
 
 /* ---- the document */
 
-/* Such a file looks like a linear model, but applying its coefficients to the columns would give wrong predictions. */
+/* Rejects a model type that only earlier releases support. Such a file looks like a linear model, but applying its
+ * coefficients to the columns would give wrong predictions. */
 static p2p_status
 refuse_study(const char *model)
 {

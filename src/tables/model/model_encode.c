@@ -138,10 +138,9 @@ has_attacked(const p2p_training *t, size_t rank)
     return t->ignored != NULL && t->ignored[rank];
 }
 
-/*
- * A robust aggregator may have left out a site that was present, so only its share shows its influence. A site that
- * one node of a sparse graph has left out can still reach that node through others. share may be NULL.
- */
+/* Returns whether a site influenced the model: true, false, or null if that is unknown. A robust aggregator may have
+ * left out a site that was present, so only its share shows its influence. A site that one node of a sparse graph has
+ * left out can still reach that node through others. share may be NULL. */
 static json_t *
 contributed_json(const p2p_training *t, size_t rank, const p2p_site_share *share)
 {
@@ -373,7 +372,8 @@ p2pi_model_add_dropped(json_t *document, const p2p_column *columns, size_t count
 
 /* ---- the document */
 
-/* Sites have their own paths, but write the same file. Predictions need only the options and the suffix. */
+/* Returns the data spec. For sites with local files, the path becomes "*" plus its suffix, so that all sites write an
+ * identical model.json. Predictions need only the options and the suffix. */
 static json_t *
 data_json(const p2p_training *t)
 {

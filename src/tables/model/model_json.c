@@ -1,4 +1,5 @@
-/* jansson converts numbers in the thread's locale, and fails if that locale has a multi-byte decimal separator. */
+/* Reads and writes JSON files in the C locale (model_json.h). jansson converts numbers in the thread's locale, and
+ * fails if that locale has a multi-byte decimal separator. */
 #include "tables/model/model_json.h"
 
 #include "core/base/file.h"

@@ -1,4 +1,4 @@
-/* A .npz file is a ZIP archive of .npy files. */
+/* Writes and reads the arrays of a model as a .npz file, which is a ZIP archive of .npy files (model_npz.h). */
 #include "tables/model/model_npz.h"
 
 #include "core/base/file.h"

@@ -171,7 +171,7 @@ score_by_factors(const p2p_array *a, const p2pi_rows *rows, double *scores)
     return P2P_OK;
 }
 
-/* offsets may be NULL. */
+/* Adds the offsets, which may be NULL, and applies the inverse link function to the scores. */
 static void
 respond(p2pi_response response, const double *offsets, size_t rows, double *scores)
 {

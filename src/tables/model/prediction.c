@@ -16,7 +16,7 @@ typedef struct {
     const double *labels;       /* the true label of each row; NaN: none */
 } scored_rows;
 
-/* A single score of two classes belongs to the second one. */
+/* A binary classifier with one output has that score for class 1, and the score 0 for class 0. */
 static double
 predicted_score(const scored_rows *self, size_t row, size_t which)
 {
@@ -71,7 +71,7 @@ measure_regression(const scored_rows *self, p2p_prediction *q)
     q->r2 = variation > 0 ? 1 - errors / variation : NAN;
 }
 
-/* Returns self->classes if the row has no label, or a foreign one. */
+/* Returns self->classes if the row has no label, or a "foreign" one that is not among the model's classes. */
 static size_t
 true_class(const scored_rows *self, size_t row)
 {
@@ -141,7 +141,7 @@ log_odds(const scored_rows *self, size_t row, size_t which)
     return predicted_score(self, row, which) - top - log(sum);
 }
 
-/* The mean over the classes, each against the rest. */
+/* Computes the macro-averaged one-vs-rest AUC. */
 static p2p_status
 measure_ranking(const scored_rows *self, p2p_prediction *q)
 {

@@ -204,7 +204,7 @@ check_label(const chooser *self)
     }
 }
 
-/* Returns false unless an option of the data belongs to one model. */
+/* Chooses the problem if a data option implies it, and returns false otherwise. */
 static bool
 choose_by_option(chooser *self)
 {
@@ -265,7 +265,8 @@ label_needs_text(const chooser *self)
            p2pi_classes_numbers(&classes, &count, &scale, &shift) != P2P_OK;
 }
 
-/* The problem would refuse it too, but at a site only after the others have joined. */
+/* Rejects two text labels whose positive class is not evident. The problem would do so too, but at a site that
+ * happens only after the others have joined. */
 static p2p_status
 check_event(const chooser *self)
 {
@@ -279,7 +280,8 @@ check_event(const chooser *self)
 
 /* ---- the features */
 
-/* The option use overrules a guess. Other sites may have more values in a column. */
+/* Adjusts the verdict on column i. The option `use` keeps a column that looks like an identifier or free text. A
+ * column that is empty or constant in a site's local file is kept, because it may vary at other sites. */
 static p2pi_column_quality
 verdict_of(const chooser *self, size_t i)
 {
@@ -307,6 +309,7 @@ is_named(const chooser *self, size_t i)
     return is_given(self, "use") || table->roles.types[k] == P2PI_CATEGORIES;
 }
 
+/* Marks the columns whose missing values ("gaps") would cause most rows to be dropped. */
 static p2p_status
 weigh_gaps(chooser *self)
 {

@@ -10,7 +10,8 @@
 /* A class without rows gets this share, so that its logit is finite. */
 static const double SHARE_MIN = 1e-6;
 
-/* Sets *origin to `count` zeros, which the caller fills. */
+/* Sets self->for_sgd to the column scaling plus an origin for the `count` output intercepts. *origin starts as zeros,
+ * and the caller fills it with the best constant. */
 static p2p_status
 make_scales(p2p_problem *self, size_t count, double **origin)
 {

@@ -105,7 +105,8 @@ option_named(const p2p_problem *self, const char *key)
     return option != NULL ? (char *)self->state + option->offset : NULL;
 }
 
-/* Returns NULL if the problem has no penalty. Also if it excludes 0, because its `open` then chooses the penalty. */
+/* Returns the option lambda, or NULL if there is none. It also returns NULL if the option's range excludes 0, written
+ * "(0", because such a problem chooses its own default in `open`. */
 static double *
 usual_penalty(const p2p_problem *self)
 {
@@ -169,7 +170,8 @@ describe_shards(p2p_problem *self)
     self->shards.are_claimed = self->data->own;
 }
 
-/* Rows from memory have no summary. */
+/* Whether this is a convex linear model on unscaled user data: a tabular file, or in-memory rows, which are
+ * recognised by their empty summary. */
 static bool
 has_raw_columns(const p2p_problem *self)
 {
@@ -215,7 +217,7 @@ open_built_in(p2p_problem *self)
     return P2P_OK;
 }
 
-/* No option of the data may stay without an effect, and no identifier may become a term. */
+/* Rejects data options that the problem would ignore, and an identifier column in an unpenalised regression. */
 static p2p_status
 check_data_options(const p2p_problem *self)
 {

@@ -154,6 +154,7 @@ p2pi_problem_signs(p2p_problem *self, const char *positive, bool is_event, doubl
     return announce_positive_class(self, &names[!swaps], &names[swaps]);
 }
 
+/* Sets diagonal_share to the largest diagonal entry of A'A / rows, divided by its largest eigenvalue `largest`. */
 p2p_status
 p2pi_problem_measure_diagonal(p2p_problem *self, const p2pi_rows *a, double largest)
 {
@@ -170,7 +171,8 @@ p2pi_problem_measure_diagonal(p2p_problem *self, const p2pi_rows *a, double larg
     return P2P_OK;
 }
 
-/* Both the entries of a row and the centres are ascending. */
+/* Returns the squared norm of a row after subtracting the column means. The row's entries and the means are both
+ * sorted by feature, and are merged. */
 static double
 centred_square(const p2pi_rows *a, size_t row, const p2pi_scales *centres)
 {

@@ -99,10 +99,9 @@ find_scales(const column_set *self, double *scales)
             scales[k] = least;
 }
 
-/*
- * The column of ones can be far longer than all others, as with tf-idf. Its scale then gives it twice the size of the
- * longest with its penalty. A shorter one would lower mu, because the other columns nearly span it.
- */
+/* The intercept's column of ones can have a far larger norm than all others, as with tf-idf. It is then scaled to
+ * about twice the largest of them, including the penalty. Scaling it further would lower the strong convexity
+ * constant, because the other columns nearly span it. */
 static double
 scale_of_intercept(const column_set *self)
 {

@@ -15,7 +15,7 @@ typedef struct {
 
 enum { DIM_DEFAULT = 20 };
 
-/* Entries of the node's row: what is a label elsewhere is the first of them. */
+/* The column that other problems read as the label is the first entry of the node's vector. */
 static size_t
 row_width(const p2p_data *data)
 {
@@ -62,7 +62,7 @@ consensus_grad(p2p_problem *self, const double *x, const size_t *idx, size_t cou
     memset(g, 0, self->dim * sizeof *g);
 }
 
-/* The node's row; else standard normals: round 0 of the node's start stream. */
+/* Starts at the node's data row or, without data, at a standard normal vector that differs between nodes. */
 static void
 consensus_start(p2p_problem *self, double *x)
 {

@@ -13,7 +13,8 @@
 #define KERNELS "tables/problems/dense_net_passes.inc"
 #include "core/base/numeric/both_types.inc"
 
-/* log sum exp(z) - z_c of row j's k scores, or half the square. */
+/* The loss of row j with scores z: the cross-entropy log sum exp(z) - z_c for its class c, or half the squared
+ * error. */
 static double
 loss_of(const p2pi_net *net, size_t j, const double *z)
 {
@@ -61,6 +62,7 @@ p2pi_net_value(const p2pi_net *net, const size_t *index, size_t m, const double 
     return sum / (double)m + regulariser(net, x);
 }
 
+/* Returns the number of correctly classified rows. */
 size_t
 p2pi_net_right(const p2pi_net *net, const double *x)
 {

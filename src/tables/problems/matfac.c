@@ -78,7 +78,7 @@ matfac_grad(p2p_problem *self, const double *x, const size_t *idx, size_t m, dou
     }
 }
 
-/* With a change of e along the direction: de = du'v + u'dv. */
+/* Differentiates the gradient along the direction (du, dv), in which a sample's error changes by de = du'v + u'dv. */
 static void
 matfac_hvp(p2p_problem *self, const double *x, const double *v, double *h)
 {

@@ -133,7 +133,8 @@ check_sites(const p2p_data *data)
     return P2P_OK;
 }
 
-/* Copy the first `cols` columns. A further column is q. */
+/* Stores factor * (entry - offset), with the label back in its original column. The first `cols` columns form the
+ * matrix, and any further column is q. */
 static p2p_status
 copy_rows(p2p_problem *self, size_t cols, double factor)
 {

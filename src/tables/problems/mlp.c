@@ -70,7 +70,7 @@ mlp_accuracy(p2p_problem *self, const double *x)
     return (double)p2pi_net_right(&s->net, x) / (double)self->samples;
 }
 
-/* The same at every node. */
+/* Glorot initialisation. The random stream depends on the layer and not on the node, so all nodes start together. */
 static void
 mlp_start(p2p_problem *self, double *x)
 {
@@ -107,7 +107,7 @@ mlp_describe(const p2p_problem *self, const double *x, p2pi_predictor *out)
 
 /* ---- opening */
 
-/* The features, the widths of hidden=, and one more for the outputs. */
+/* Sets the layer widths: the number of features, those in hidden=, and the number of outputs. */
 static p2p_status
 take_widths(p2p_problem *self)
 {
@@ -173,7 +173,7 @@ mlp_open(p2p_problem *self)
 {
     mlp *s = self->state;
 
-    if (s->param.squares) /* they have the scale of the labels, so no method may guess a step size */
+    if (s->param.squares) /* the loss scales with the labels, so no method may guess a step size */
         self->flags &= ~(unsigned)P2P_PROBLEM_NETWORK;
     s->net.rows = &self->data->rows;
     s->net.tanh = s->param.tanh != 0;

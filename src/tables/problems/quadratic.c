@@ -48,7 +48,7 @@ quadratic_grad(p2p_problem *self, const double *x, const size_t *idx, size_t cou
         g[i] = s->diagonal[i] * (x[i] - s->centre[i]);
 }
 
-/* The result has the bits of quadratic_grad, rounded. Two vectors of doubles and their passes are saved. */
+/* Equals quadratic_grad rounded to float, but avoids converting x and g through two vectors of doubles. */
 P2PI_CLONES static void
 quadratic_floats(const quadratic *s, const float *x, float *g)
 {

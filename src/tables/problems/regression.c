@@ -231,6 +231,7 @@ p2pi_problem_is_reference(const p2p_problem *self, size_t entry)
     return false;
 }
 
+/* "Plain" means a linear, logistic or Poisson regression without a penalty or constraints. */
 bool
 p2pi_problem_is_plain(const p2p_problem *self)
 {

@@ -17,7 +17,7 @@
 
 enum { FOLDS = 4, NO_FOLD = FOLDS, LEAST = -10, LAMBDAS = 16 };
 
-/* Rows over the roots of d, as U S V'; t = V' Y. */
+/* The decomposition U diag(s) V' defined above, and t = V'Y. */
 typedef struct {
     size_t rank;
     double *u, *s, *t; /* cols x rank by columns, rank, rank x classes */
@@ -59,7 +59,7 @@ allocate_factors(const p2pi_ridge *r, size_t rows, factors *f)
     return f->work != NULL ? P2P_OK : p2pi_fail_memory("ridge", rows * r->cols * sizeof(double));
 }
 
-/* Of all rows but those of a fold. Free with clear, also after an error. */
+/* Decomposes all rows outside `fold`, where row j is in fold j mod FOLDS. Call free_factors() even after an error. */
 static p2p_status
 decompose(const p2pi_ridge *r, size_t fold, factors *f)
 {
@@ -116,7 +116,7 @@ p2pi_ridge_solve(const p2pi_ridge *r, double lambda, double *w)
     return st;
 }
 
-/* |W h_j - e_{y_j}|^2 for a row that f does not know; p = U' h_j. */
+/* Returns |W h_j - e_label|^2 for a held-out row, given its projection p = U' diag(d)^(-1/2) h_j. */
 static double
 validation_error(const p2pi_ridge *r, const factors *f, const double *p, double lambda, uint32_t label)
 {
@@ -136,7 +136,7 @@ validation_error(const p2pi_ridge *r, const factors *f, const double *p, double 
 static void
 add_validation_errors(const p2pi_ridge *r, size_t fold, factors *f, double *errors)
 {
-    double *p = f->v; /* done with */
+    double *p = f->v; /* V is no longer needed, and serves as scratch */
 
     for (size_t j = fold; j < r->rows; j += FOLDS) {
         for (size_t i = 0; i < f->rank; i++) {

@@ -174,7 +174,8 @@ square(void *user, const double *x, double *y)
     multiply(self, true, s->product, y);
 }
 
-/* Other nodes' blocks are free: the node's own operator is not strongly monotone. */
+/* L is the largest singular value of J. The local operator is zero in the other nodes' blocks of y, so it is not
+ * strongly monotone. */
 static p2p_status
 robust_constants(p2p_problem *self, double *smoothness, double *convexity)
 {

@@ -43,6 +43,7 @@ typedef struct {
 
 /* ---- making */
 
+/* Creates the random hidden layer and stores its output for every row in s->h. */
 static p2p_status
 take_hidden(p2p_problem *self)
 {
@@ -169,7 +170,7 @@ rvfl_value(p2p_problem *self, const double *x, const size_t *idx, size_t m)
     return 0.5 * (sum / (double)m + part);
 }
 
-/* With labels the gradient, without the product with the Hessian. */
+/* Computes the gradient at x if `labels` is true, and otherwise the product of the Hessian with x. */
 static void
 residuals(p2p_problem *self, const double *x, const size_t *idx, size_t m, bool labels, double *g)
 {

@@ -140,7 +140,8 @@ least_of(size_t n, const double *diagonal, double least)
     return diagonal != NULL ? least : 0;
 }
 
-/* The largest singular value of M; the least entry of P and Q. */
+/* The Lipschitz constant is the largest singular value of the Jacobian, and the strong monotonicity constant is the
+ * smallest diagonal entry of P and Q. */
 static p2p_status
 saddle_constants(p2p_problem *self, double *smoothness, double *convexity)
 {
@@ -209,7 +210,7 @@ draw_similar(p2p_problem *self, uint32_t round, size_t n, double low, double hig
     return P2P_OK;
 }
 
-/* P and Q of a tenth of the range, so that the coupling rules; p and q are the halves of one draw. */
+/* P and Q are drawn from the lowest tenth of [mu, L], so that the coupling B dominates. p and q share one draw. */
 static p2p_status
 quadratic_game_open(p2p_problem *self)
 {
@@ -228,7 +229,8 @@ quadratic_game_open(p2p_problem *self)
     return p2pi_problem_set(self, s->param.set.s);
 }
 
-/* B is the identity and a random part that keeps it invertible. */
+/* B is the identity plus random entries of magnitude at most 1 / m, so it is diagonally dominant and thus
+ * invertible. */
 static p2p_status
 bilinear_game_open(p2p_problem *self)
 {

@@ -25,7 +25,7 @@ typedef struct {
     double *change, *bend;   /* what they change by along a direction */
 } sensing;
 
-/* out += U V', both in x. */
+/* out += U V' */
 static void
 add_product(const sensing *s, const double *u, const double *v, double *out)
 {
@@ -56,7 +56,7 @@ add_factors(const sensing *s, const double *G, const double *u, const double *v,
         }
 }
 
-/* X */
+/* Sets s->product to the matrix X that the parameters x represent. */
 static void
 multiply(const sensing *s, const double *x)
 {
@@ -164,7 +164,7 @@ sensing_hvp(p2p_problem *self, const double *x, const double *v, double *h)
     add_factors(s, s->slope, v, v + at, h, h + at);
 }
 
-/* In factors f is smooth on bounded sets only. */
+/* The factored form has no global smoothness constant, so it reports 0 for unknown. */
 static p2p_status
 sensing_constants(p2p_problem *self, double *smoothness, double *convexity)
 {
@@ -179,7 +179,7 @@ sensing_constants(p2p_problem *self, double *smoothness, double *convexity)
     return P2P_OK;
 }
 
-/* Zero is a saddle point of factors. */
+/* The factored form needs a random initial point, because U = V = 0 is a saddle point. */
 static void
 sensing_start(p2p_problem *self, double *x)
 {

@@ -75,7 +75,8 @@ has_extreme_row(const p2p_problem *self, const p2pi_predictor *model, double lim
     return false;
 }
 
-/* The gradient is about the fitted value of the separated rows times their share, which may be a thousandth. */
+/* Returns the fitted value below which a row counts as separated, given the gradient norm `residual`. That norm is
+ * about the fitted value of the separated rows times their fraction of all rows, which may be as low as 1/1000. */
 static double
 limit_for(double residual)
 {

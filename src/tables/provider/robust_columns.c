@@ -82,7 +82,7 @@ begin(p2pi_robust_columns *self, const p2pi_profile *own)
     return st;
 }
 
-/* The reason is the last error. */
+/* Excludes a site from the pooled statistics, and logs p2p_last_error() as the reason. */
 static void
 leave_out(const p2pi_robust_columns *self, p2pi_site_profiles *sites, size_t rank)
 {
@@ -156,7 +156,8 @@ p2pi_robust_columns_advance(p2pi_robust_columns *self, const p2pi_profile *own, 
 
 /* ---- results */
 
-/* A node prefers to finish the agreement itself, because a result lacks the differences of the sites. */
+/* Records the result sent by neighbour i, and returns true if more neighbours have sent it than can be faulty. A node
+ * that is about to finish the agreement ignores it, because it lacks the differences between the sites. */
 bool
 p2pi_robust_columns_confirms(p2pi_robust_columns *self, size_t i, const uint8_t *bytes, size_t len)
 {

@@ -27,7 +27,7 @@ add_text(crypto_generichash_state *hash, const char *text)
     add_bytes(hash, text, text != NULL ? strlen(text) : 0);
 }
 
-/* The rows are already scaled, but other units can give the same scaled rows. */
+/* The scaling is hashed too, because data in different units can give identical scaled rows. */
 static void
 add_column(crypto_generichash_state *hash, const p2p_column *column)
 {

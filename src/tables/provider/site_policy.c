@@ -7,6 +7,7 @@
 
 #include <stdio.h>
 
+/* Records the reason that the peers are given when this site withdraws. */
 void
 p2pi_site_policy_excuse(const p2pi_tables *self, p2pi_cause cause, const char *column)
 {
@@ -32,10 +33,8 @@ p2pi_site_policy_open(p2pi_tables *self, const p2p_node_config *config)
     return p2pi_site_limits_read(&self->site.limits, config, (is_site && is_own) || self->site.guards_shared_file);
 }
 
-/*
- * A file is read before the consent is checked, because the reasons for the consent depend on it. The cause of an error
- * describes that file, and a column name can be any word in its first line. Test: shared_files.sh.
- */
+/* A file is read before the consent is checked, because the reasons for the consent depend on it. The cause of an
+ * error describes that file, and a column name can be any word in its first line. Test: shared_files.sh. */
 void
 p2pi_site_policy_withhold_cause(const p2pi_tables *self, const p2p_node_config *config)
 {

@@ -75,7 +75,7 @@ value_at(push_search *s, const double *x, bool is_scaled)
     return sum / (double)s->nodes;
 }
 
-/* part = the gradient that a site sends at x. It has no weight. */
+/* Sets s->part to the gradient that site i sends at x, without the site's weight. */
 static void
 site_gradient(push_search *s, size_t i)
 {
@@ -263,7 +263,8 @@ choose_push(const push_search *s)
     }
 }
 
-/* Begin at x with `ascent`. `out` gets a push that does more harm than all earlier ones. */
+/* Local search from the current x and `ascent`. Whenever a push raises F above all earlier ones, its direction is
+ * stored in `out`. */
 static void
 climb(push_search *s, double *out)
 {

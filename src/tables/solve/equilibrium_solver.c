@@ -53,7 +53,7 @@ newton_step(const game_search *s)
     return P2P_OK;
 }
 
-/* Steps as long as they make F smaller. */
+/* Takes full Newton steps for as long as they reduce the norm of F. */
 static p2p_status
 newton(game_search *s)
 {
@@ -94,7 +94,8 @@ solve_unconstrained(game_search *s)
 
 /* ---- on a set */
 
-/* 0.7 over the largest of the parts' Lipschitz constants. */
+/* Extragradient requires a step size below 1 / L. This uses 0.7 / L, with L bounded by the largest Lipschitz constant
+ * of the nodes' operators. */
 static p2p_status
 step_of(const game_search *s, double *step)
 {

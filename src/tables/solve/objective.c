@@ -166,7 +166,8 @@ find_precond(p2p_objective *self, const p2p_swarm *swarm, const double *weights)
     return st;
 }
 
-/* Robust runs have their own verdict, and the tolerance 0 asks for none. */
+/* Whether the final loss is checked against the initial one. Robust runs have their own verdict, and tolerance 0
+ * disables the check. */
 static bool
 must_descend(const p2p_problem *problem, const p2p_swarm *swarm)
 {
@@ -315,7 +316,8 @@ p2p_objective_optimum(const p2p_objective *self)
     return self->optimum;
 }
 
-/* Only a bounded set has a duality gap, at any point. */
+/* The duality gap exists only on a bounded feasible set, so evaluating it at an arbitrary point shows whether it
+ * does. */
 p2p_gap_kind
 p2p_objective_gap_kind(const p2p_objective *self)
 {
@@ -413,6 +415,8 @@ p2pi_objective_has_risen(p2p_objective *self, const p2p_model *start, const doub
                                constant);
 }
 
+/* Returns the trivial model, if any, that a result with this value (or gap, for a game) fails to beat: the initial
+ * point or, in a robust run, the best constant prediction. */
 p2p_likeness
 p2pi_objective_no_better(p2p_objective *self, double value, double gap)
 {

@@ -97,7 +97,7 @@ descend(prox_search *s)
     return p2pi_entry_prox(s->mean->parts[0], s->steps, vec(s->dim, s->next));
 }
 
-/* Take one step from y. x and y follow. */
+/* One FISTA iteration: a proximal gradient step from y, the restart test, and the extrapolation of the next y. */
 static p2p_status
 advance(prox_search *s)
 {

@@ -14,9 +14,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* A term counts as dependent if the earlier ones leave only this fraction of its squares. */
+/* A term counts as dependent if regressing it on the earlier ones leaves at most this fraction of its sum of
+ * squares. */
 static const double dependence = 1e-11;
-/* Rows that a term separates have no curvature either, but the term must stay. Its coefficient is far above this. */
+/* A term that perfectly separates some rows also has a tiny pivot, but must be kept. It is recognised by a
+ * coefficient of at least this magnitude. */
 static const double separating = 10;
 /* The default tolerance of a built-in model, relative to its objective. */
 static const double objective_share = 1e-8;
@@ -129,7 +131,7 @@ explained_variance(const checked_fit *fit)
     return squares;
 }
 
-/* The objective of an exact fit is 0, so that its variance must supply the scale. */
+/* The objective of an exact fit is 0, so the variance of the scores provides a lower limit for the tolerance. */
 static double
 tolerance_of(const checked_fit *fit, const p2p_training *training)
 {

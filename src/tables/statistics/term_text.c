@@ -69,7 +69,8 @@ typedef struct {
 
 #define ADD(self, ...) p2pi_text_append((self)->text, (self)->cap, __VA_ARGS__)
 
-/* Returns the characters of a name that fit, and sets their bytes. Levels come from other sites. */
+/* Returns the number of UTF-8 characters of a name to print, and their length in *bytes. It stops at a control
+ * character, because level names come from other sites. */
 static int
 measure(const char *name, int *bytes)
 {
@@ -90,7 +91,8 @@ add_name(const page *self, const char *name)
     ADD(self, "%.*s%*s", bytes, name, self->name_width - characters, "");
 }
 
-/* A ratio near 1 needs more digits, because its distance from 1 is of interest. The files have no infinity either. */
+/* Prints 4 significant digits, and up to 8 for a ratio near 1, whose distance from 1 is what matters. A non-finite
+ * value is omitted, as in the result files. */
 static p2p_text
 number_text(double value, bool is_ratio)
 {

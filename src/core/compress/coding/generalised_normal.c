@@ -68,7 +68,8 @@ round_and_clamp(double v, double least, double most)
     return fmin(most, fmax(least, floor(v + 0.5)));
 }
 
-/* alpha of a spike can be 1e-30 times its mean, so the mean is sent. */
+/* A "spike" is a sharply peaked distribution with a small beta. Its alpha can be 1e-30 times its mean magnitude, so
+ * that mean is sent instead. */
 static p2pi_gennorm_wire
 round_spike(p2pi_gennorm law)
 {

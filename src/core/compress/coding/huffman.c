@@ -3,7 +3,7 @@
 
 #include "core/compress/kernels/byte_symbols.h"
 
-/* Ascending; at most P2PI_ALPHABET keys, so that plain Shell sort with gaps 3 h + 1 is quick enough. */
+/* Shell sort with the gaps 1, 4, 13, ..., which is fast enough for at most P2PI_ALPHABET keys. */
 static void
 sort_keys(uint64_t *key, size_t n)
 {
@@ -22,8 +22,8 @@ sort_keys(uint64_t *key, size_t n)
         }
 }
 
-/* Leaves in order of (count, symbol) and joined nodes in order of creation are both sorted already, and every leaf
- * has a smaller number than every joined node: the smaller of two heads, the leaf in a tie, is what a heap gives. */
+/* State of the two-queue Huffman algorithm. The leaves are sorted by (count, symbol), and the internal ("joined")
+ * nodes are created in ascending order of count, so the lightest node is always at the head of one queue. */
 typedef struct {
     uint64_t leaf[P2PI_ALPHABET];       /* count << 16 | symbol */
     uint64_t joined[P2PI_ALPHABET];     /* counts */
@@ -51,7 +51,8 @@ take_smallest(tree *t)
     return count;
 }
 
-/* Lengths of one tree; returns the longest. */
+/* Computes the code lengths and returns the longest. The counts are first halved `halvings` times, rounding up, which
+ * flattens the tree and lets the caller limit the length. */
 static unsigned
 build(tree *t, const uint32_t *count, size_t alphabet, unsigned halvings, uint8_t *length)
 {
@@ -183,7 +184,8 @@ p2pi_huffman_write(const p2pi_huffman_encoder *e, p2pi_bit_writer *w, const uint
     }
 }
 
-/* An entry of 0 takes no bits and is no code: the rest of the group is then wrong too, and the whole is refused. */
+/* An invalid code word has the table entry 0, and so consumes no bits. It is detected after the loop, from the
+ * shortest length seen. */
 bool
 p2pi_huffman_read(const p2pi_huffman_decoder *d, p2pi_bit_reader *r, size_t n, uint32_t *symbol)
 {

@@ -9,9 +9,9 @@
 #include "core/compress/kernels/byte_symbols.h"
 #include "core/compress/kernels/compress_kernels.h"
 
-enum { JOINT_CODES = 1 << 14, ROOT = 1 << 7 /* of that */, JOINED_MAX = 4, LONGEST_JOINT = 32 };
+enum { JOINT_CODES = 1 << 14, ROOT = 1 << 7 /* its square root */, JOINED_MAX = 4, LONGEST_JOINT = 32 };
 
-/* Codes one behind the other. */
+/* A concatenation of code words. */
 typedef struct {
     uint32_t bits, length;
 } joint;
@@ -60,7 +60,7 @@ fill_joint_codes(joint_codes *t, const p2pi_huffman_encoder *e, size_t alphabet,
         square(t);
 }
 
-/* Four joint codes in one store, if they are as short as most are. */
+/* Writes four joint codes, with a single store in the usual case that they fit into one word. */
 __attribute__((always_inline)) static inline void
 put_four(p2pi_bit_writer *w, const joint *code, const uint16_t *number)
 {
@@ -79,7 +79,7 @@ P2PI_CLONES static void
 huffman_write_groups(const p2pi_huffman_encoder *e, size_t alphabet, p2pi_bit_writer *writer, const uint8_t *symbol,
                      size_t n)
 {
-    p2pi_bit_writer w = *writer; /* in registers: bytes that are stored might be those of *writer */
+    p2pi_bit_writer w = *writer; /* a copy stays in registers, whereas byte stores may alias *writer */
     joint_codes t;
     size_t at, part;
 

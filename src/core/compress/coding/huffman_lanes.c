@@ -32,10 +32,9 @@ typedef struct {
 
 #define INLINE __attribute__((always_inline)) static inline
 
-/*
- * The group of some bits is their first code, and the group of the remaining bits. The groups of w < BITS bits begin
- * at shorter[2^w]. If the remaining group is full, that of fewer bits replaces it.
- */
+/* Fills the entries of the w-bit table that begin with one code word. An entry, or "group", holds all symbols that
+ * its bits encode completely: here that symbol, followed by the group of the remaining bits. The table for w < BITS
+ * bits begins at shorter[2^w]. If the remaining group already has SYMBOLS_MAX symbols, that of fewer bits is used. */
 INLINE void
 fill_with_code(uint64_t *group, unsigned w, unsigned entry, const uint64_t *shorter)
 {
@@ -95,10 +94,8 @@ read_long(const lane_source *s, lane l)
     return read_one(s, l);
 }
 
-/*
- * Each lane reads one word. The lanes take turns, so that their looks overlap. A code of more than BITS bits stops
- * the looks of its lane, and is read by itself.
- */
+/* Decodes one word in each lane. The lanes alternate, so that the latencies of their table lookups overlap. A code
+ * word longer than BITS stalls its lane, and is decoded separately. */
 INLINE void
 read_words(const lane_source *s, lane *l, int count)
 {
@@ -142,9 +139,8 @@ huffman_read_sections(const lane_source *s, uint64_t section, lane lanes[LANES])
             read_words(s, &lanes[k], 1);
 }
 
-/*
- * Continue the true lane until it meets a guessed one, which went from `guess` to `end`, and append the rest of that.
- */
+/* Joins a speculative lane, which was decoded from `guess` to `end`, to the correctly aligned lane `truth`. Both
+ * advance until they are at the same bit, after which the speculative symbols are valid and are copied. */
 static lane
 append(const lane_source *s, lane truth, lane guess, lane end)
 {

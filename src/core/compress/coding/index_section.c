@@ -86,11 +86,9 @@ p2pi_index_bytes(const p2pi_index_code *code)
     return 1 + (size_t)((code->bits + 7) / 8);
 }
 
-/*
- * A bitmap, and a Rice code with parameter 0, need one bit for each entry up to the last index. A gamma code needs 1
- * bit for an empty gap, and at least 3 for another. If some gap is above 1, all other codes need 2 bits for each
- * index.
- */
+/* Returns a lower bound on the size of the index section for the k non-zero symbols. A bitmap, and a Rice code with
+ * parameter 0, need one bit for each entry up to the last index. A gamma code needs 1 bit for an empty gap, and at
+ * least 3 for another. If some gap is above 1, all other codes need 2 bits for each index. */
 size_t
 p2pi_index_least_bytes(const uint8_t *symbol, size_t d, size_t k)
 {

@@ -12,7 +12,7 @@
 
 enum { PARAMETERS = 2, CHECK = 4 };
 
-/* Where codes stand among the symbols 0 .. alphabet - 1. */
+/* How the signed quantised values map to the symbols 0 .. alphabet - 1. */
 typedef struct {
     unsigned alphabet;
     uint32_t centre; /* as in p2pi_value_code */
@@ -30,7 +30,7 @@ distance_of(code_layout l, uint32_t symbol)
     return symbol + 1 < l.centre ? l.centre - 1 - symbol : symbol + 1 - l.centre;
 }
 
-/* Codes in ascending order take the places 0 .. alphabet - 1. */
+/* Returns the rank of a symbol when the symbols are sorted by the signed values that they represent. */
 static unsigned
 place_of(code_layout l, uint32_t symbol)
 {
@@ -65,7 +65,7 @@ fit(const p2pi_symbol_counts *c, code_layout l, p2pi_code code)
     return wire;
 }
 
-/* Code lengths by symbol. Ties between equal counts go by the code, as papers number them. */
+/* Computes the Huffman code length of each symbol. Ties between equal counts are broken in order of signed value. */
 static void
 lengths_of(p2pi_gennorm_wire wire, code_layout l, uint8_t *length)
 {
@@ -114,7 +114,7 @@ zigzag_of(const p2pi_symbol_counts *c)
     return (code_layout){ (c->largest + 1) / 2 * 2 + 1, 0 };
 }
 
-/* Codes that are not zigzag have their zero about the middle symbol. */
+/* The layout for symbols in ascending rather than zigzag order, with the peak of the distribution at their median. */
 static code_layout
 plain_of(const p2pi_symbol_counts *c)
 {
@@ -170,7 +170,7 @@ refuse(const char *what)
     return p2p_fail(P2P_EPROTO, "value section: %s", what);
 }
 
-/* The law and its layout, *at behind them. */
+/* Reads the distribution's parameters and the layout, and advances *at. Returns false if they are invalid. */
 static bool
 read_distribution(const uint8_t **at, const uint8_t *end, p2pi_gennorm_wire *wire, code_layout *l)
 {

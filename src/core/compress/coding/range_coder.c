@@ -19,7 +19,7 @@ p2pi_range_frequencies(const uint32_t *count, size_t alphabet, uint16_t *frequen
         frequency[s] = (uint16_t)(count[s] > 0 && f == 0 ? 1 : f);
         left -= frequency[s];
     }
-    /* One unit at a time, always at the largest frequency, the lowest symbol in a tie. */
+    /* Correct the total one unit at a time, always at the largest frequency. The lowest symbol wins a tie. */
     for (; left != 0; left -= left > 0 ? 1 : -1) {
         size_t largest = 0;
 

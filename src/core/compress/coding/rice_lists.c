@@ -1,4 +1,5 @@
-/* Four Rice codes nearly always fit in one word. A group that does not is coded one value at a time. */
+/* Writes and reads lists of Rice codes (rice_lists.h). Four Rice codes nearly always fit in one word. A group that
+ * does not is coded one value at a time. */
 #include "core/compress/coding/rice_lists.h"
 
 #include "core/base/numeric/clones.h"
@@ -17,7 +18,7 @@ void
 p2pi_rice_write(p2pi_bit_writer *writer, const uint32_t *value, size_t n, unsigned p)
 {
     const uint64_t mask = mask_of(p);
-    p2pi_bit_writer w = *writer; /* in registers: bytes that are stored might be those of *writer */
+    p2pi_bit_writer w = *writer; /* a copy stays in registers, whereas byte stores may alias *writer */
     size_t i;
 
     for (i = 0; i + FOUR <= n; i += FOUR) {
@@ -44,10 +45,10 @@ p2pi_rice_write(p2pi_bit_writer *writer, const uint32_t *value, size_t n, unsign
     *writer = w;
 }
 
-/* Bits that one look has for certain. */
+/* The number of valid bits that p2pi_peek_bits() guarantees. */
 enum { VALID = 57 };
 
-/* Whether the next four codes are in one word, and no quotient is above `most`. */
+/* Decodes four values from one word. Returns 0 without advancing if they do not fit, or a quotient exceeds `most`. */
 static inline __attribute__((always_inline)) int
 read_four(p2pi_bit_reader *r, unsigned p, uint64_t most, uint32_t *value)
 {

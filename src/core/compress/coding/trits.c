@@ -1,4 +1,6 @@
-/* Packs five ternary symbols per byte, with optional run-length coding of zero bytes (trits.h). */
+/* Packs five ternary symbols per byte, with optional run-length coding of zero bytes (trits.h). Five base-3 digits
+ * give the bytes 0 to 242, of which 121 (11111 in base 3) is five zeros. The bytes 243 to 255 stand for runs of 2 to
+ * 14 such bytes. */
 #include "core/compress/coding/trits.h"
 
 enum { ZERO = 121, LARGEST = 242, RUN_BASE = 241, LONGEST_RUN = 14 };
@@ -24,7 +26,7 @@ p2pi_trits_pack(const uint32_t *symbol, size_t n, uint8_t *bytes)
     }
 }
 
-/* The five symbols of byte j of m; whether those beyond n are zeros. */
+/* Unpacks the five symbols of byte j of m. Returns false if a padding symbol, at index n or above, is not zero. */
 static bool
 unpack_byte(unsigned byte, size_t j, size_t m, size_t n, uint32_t *symbol)
 {

@@ -90,7 +90,7 @@ read_table(const uint8_t **at, const uint8_t *end, unsigned width, uint16_t *tab
     return p2pi_bits_close(&r, at);
 }
 
-/* To a list of words, or of bytes in its memory if the alphabet allows it. */
+/* Decodes n symbols into `symbol`. If the alphabet fits into a byte, they are stored as bytes and *bytes is set. */
 static p2p_status
 read_huffman(const uint8_t **at, const uint8_t *end, size_t n, uint32_t *symbol, int *bytes)
 {
@@ -221,7 +221,7 @@ p2pi_value_read(const uint8_t **at, const uint8_t *end, size_t n, uint32_t large
     return check_largest(symbol, n, largest);
 }
 
-/* Fields of whatever width, none of which may be above largest. */
+/* Rejects packed fixed-width symbols above `largest`. They need not be unpacked if their width rules that out. */
 static p2p_status
 check_fields(const p2pi_fields *fields, size_t n, uint32_t largest)
 {
@@ -240,6 +240,8 @@ check_fields(const p2pi_fields *fields, size_t n, uint32_t largest)
     return P2P_OK;
 }
 
+/* Like p2pi_value_read, but returns fixed-width or byte-sized symbols as packed *fields. Otherwise fields->stream is
+ * NULL and the symbols are in `symbol`. */
 p2p_status
 p2pi_value_fields(const uint8_t **at, const uint8_t *end, size_t n, uint32_t largest, bool trusted, uint32_t *symbol,
                   p2pi_fields *fields)

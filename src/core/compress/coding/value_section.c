@@ -16,10 +16,11 @@
 #include "core/compress/kernels/compress_kernels.h"
 #include "core/compress/kernels/fixed_width.h"
 
-/* A list is counted in parts that fit the nearest cache, by comparing where symbols are few. */
+/* Symbols are counted in blocks that fit into the L1 cache. A small alphabet is counted with one comparison pass per
+ * symbol instead of a table. */
 enum { COUNTED_AT_ONCE = 4096, FEW_SYMBOLS = 8, FEW_BYTES = 32 };
 
-/* Four tables, so that equal neighbours do not wait for one another. */
+/* Builds a histogram in four separate tables, so that consecutive equal symbols do not stall on the same counter. */
 static void
 tabulate(const uint32_t *symbol, size_t n, size_t alphabet, uint32_t *count)
 {
@@ -40,7 +41,7 @@ tabulate(const uint32_t *symbol, size_t n, size_t alphabet, uint32_t *count)
         count[i] += lane[0][i] + lane[1][i] + lane[2][i];
 }
 
-/* A comparison of all with each symbol but the first, which is what is left. */
+/* Builds a histogram with one pass for each non-zero symbol. The remaining symbols are zeros. */
 static void
 compare(const uint32_t *symbol, size_t n, uint32_t largest, uint32_t *count)
 {
@@ -76,7 +77,8 @@ leave_table(p2pi_symbol_counts *c)
     c->counted = false;
 }
 
-/* The sizes of gamma, delta and Rice codes follow from these counts. At most P2PI_CHUNK symbols. */
+/* Counts, for each bit b, the symbols that have it set (`with_bit`) and those with symbol + 1 >= 2^b (`reaching`).
+ * These counts determine the sizes of the Rice, gamma and delta codes. n is at most P2PI_CHUNK. */
 static void
 weigh(p2pi_symbol_counts *c, const uint32_t *symbol, size_t n, uint32_t largest)
 {
@@ -108,7 +110,7 @@ p2pi_symbols_add(p2pi_symbol_counts *c, const uint32_t *symbol, size_t n)
         tabulate(symbol, n, (size_t)largest + 1, c->count);
 }
 
-/* Comparisons with one symbol after the other, from the largest on, until all are found. */
+/* Builds a histogram with one pass for each value, from the largest down, until all n symbols are counted. */
 static void
 compare_bytes(const uint8_t *symbol, size_t n, uint32_t largest, uint32_t *count)
 {
@@ -149,7 +151,8 @@ p2pi_symbols_count(p2pi_symbol_counts *c, const uint32_t *symbol, size_t n, p2pi
         p2pi_symbols_add(c, symbol + at, n - at < COUNTED_AT_ONCE ? n - at : COUNTED_AT_ONCE);
 }
 
-/* Symbols one less than a number of so many bits. That of 33, 2^32, is 0 where it was smeared. */
+/* Returns the number of symbols v for which v + 1 has this bit length. For length 33, v + 1 has wrapped to 0, so
+ * those symbols are the ones missing from the tally. */
 static uint64_t
 of_length(const p2pi_symbol_counts *c, unsigned length)
 {
@@ -228,7 +231,7 @@ range_size(const p2pi_symbol_counts *c, const uint32_t *symbol, uint16_t *freque
                 4 + 2 * words);
 }
 
-/* Bits behind the mode byte. */
+/* Returns the size of the section in bits, excluding its mode byte, and stores the code's parameters in `out`. */
 static uint64_t
 size_of(p2pi_value_code *out, const p2pi_symbol_counts *c, const uint32_t *symbol, p2pi_code code)
 {
@@ -335,7 +338,7 @@ p2pi_value_bound(size_t n, uint32_t largest, p2pi_code code)
     return 1 + (size_t)((bits + 7) / 8);
 }
 
-/* The table of code lengths; e is ready for the codes, which follow it. */
+/* Writes the table of code lengths, prepares the encoder e, and returns a writer for the code words. */
 static p2pi_bit_writer
 write_lengths(uint8_t *at, size_t alphabet, const uint8_t *length, p2pi_huffman_encoder *e)
 {
@@ -393,7 +396,8 @@ write_range(uint8_t *at, const p2pi_symbol_counts *c, const uint32_t *symbol, co
     return at + 2 * words;
 }
 
-/* The shortened bytes are written where the longest count would end, then moved to where their count does. */
+/* Writes run-length coded trits. Their byte count precedes them but is known only afterwards, so they are written
+ * after space for the longest varint and then moved back. */
 static uint8_t *
 write_tritz(uint8_t *at, const uint32_t *symbol, size_t n)
 {

@@ -30,7 +30,8 @@ env_of(const p2pi_container *self, const p2p_env *env, size_t i)
     return own;
 }
 
-/* Bytes that were written behind the longest length move to behind their own. */
+/* Moves a part that was written at `at` + P2PI_VARINT_MAX back to `at`, with a length prefix if `measured`. Returns
+ * its end. */
 static uint8_t *
 settle(uint8_t *at, size_t len, bool measured)
 {
@@ -70,7 +71,7 @@ read_measured(const uint8_t **at, const uint8_t *end, const uint8_t **part, size
     return P2P_OK;
 }
 
-/* The message of codec i, *at behind it. */
+/* Finds the message of codec i and advances *at past it. The last message has no length prefix. */
 static p2p_status
 next(const p2pi_container *self, size_t i, const uint8_t **at, const uint8_t *end, const uint8_t **message,
      size_t *len)
@@ -103,6 +104,7 @@ p2pi_container_decode(const p2pi_container *self, size_t i, const p2p_env *env, 
         self, i, env, at, end, &(p2pi_target){ .y = out, .add = false, .a = 1, .factor = 1, .trusted = trusted });
 }
 
+/* Encodes x with the first codec, and with each later codec the error that the previous ones have left. */
 p2p_status
 p2pi_container_encode_errors(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *len)
 {
@@ -154,8 +156,8 @@ p2pi_container_frame(p2pi_codec *c, const p2p_env *env, const uint8_t *lean, siz
     return P2P_OK;
 }
 
-/* No message is longer than its frame, and the head leaves space for what stands before one: buf is as long as frame.
- */
+/* buf needs only the length of the frame: no message is longer than its frame, and dropping the header leaves enough
+ * space for a length prefix. */
 p2p_status
 p2pi_container_unframe(p2pi_codec *c, const p2p_env *env, const uint8_t *frame, size_t len, uint8_t *buf,
                        size_t *lean_len)

@@ -38,7 +38,7 @@ p2pi_reals_frame_write(const p2pi_reals_frame *f, p2p_view values, uint8_t *buf,
     return P2P_OK;
 }
 
-/* There is one way to write what stands before the reals. */
+/* The configuration determines all bytes before the reals, so they are validated by comparison with a local copy. */
 p2p_status
 p2pi_reals_frame_read(const p2pi_reals_frame *f, const uint8_t *buf, size_t len, p2p_vec values)
 {
@@ -58,6 +58,7 @@ p2pi_reals_frame_read(const p2pi_reals_frame *f, const uint8_t *buf, size_t len,
     return P2P_OK;
 }
 
+/* Stores factor * values in t->y, or adds a times that to it. A target without a vector only validates a message. */
 void
 p2pi_target_give(const p2pi_target *t, p2p_vec values)
 {

@@ -20,7 +20,7 @@ p2pi_fields_width(const p2pi_stage *stage)
     return p2pi_bit_length(stage->largest);
 }
 
-/* Through a copy: the packer may touch bytes behind what it writes. */
+/* Packs into a temporary buffer, because the packer may overwrite bytes past the end of its output. */
 static void
 put(unsigned width, size_t at, size_t n, const uint32_t *value, uint8_t *bytes)
 {

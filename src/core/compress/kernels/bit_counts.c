@@ -24,8 +24,8 @@ add(uint32_t *a, uint32_t b, uint32_t c)
     return carry;
 }
 
-/* A word for each eight of n, a multiple of GROUP; rest[0 .. 3 LANES): words that count once, twice, four
- * times. */
+/* Reduces n words, a multiple of GROUP, to n / 8 carry words of weight 8. `rest` accumulates the remainder, as LANES
+ * words each of weight 1, 2 and 4. */
 P2PI_CLONES static void
 add_words(const uint32_t *word, size_t n, uint32_t *eights, uint32_t *rest)
 {

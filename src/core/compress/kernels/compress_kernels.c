@@ -201,7 +201,8 @@ p2pi_from_cells(const uint32_t *symbol, double scale, unsigned bits, p2p_vec y)
          compress_from_cells_f64(y.dim, symbol, scale, bits, y.data));
 }
 
-/* The parts of a word in order of significance: memory order, where the machine is little-endian. */
+/* On a big-endian machine, reverses the 8- or 16-bit parts of each word, so that the least significant comes
+ * first. */
 static void
 order_parts(uint32_t *words, size_t count, unsigned bits)
 {

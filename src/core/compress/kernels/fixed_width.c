@@ -42,7 +42,7 @@ p2pi_symbols_equal(const uint32_t *symbol, size_t n, uint32_t v)
     return count_equal(symbol, n, v);
 }
 
-/* Two words that hold eight symbols of 9 to 15 bits: the first half of them begins the first word. */
+/* Concatenates two groups of four packed symbols, of 9 to 15 bits each, into two little-endian words. */
 static inline void
 join_halves(uint64_t first, uint64_t second, unsigned width, uint64_t word[2])
 {

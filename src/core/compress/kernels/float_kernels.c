@@ -70,7 +70,7 @@ least_symbol(const uint32_t *symbol, size_t n)
 {
     uint32_t least = UINT32_MAX;
 
-    /* 0 becomes the largest. */
+    /* Subtracting 1 wraps the symbol 0 to UINT32_MAX, which excludes it from the minimum. */
     for (size_t i = 0; i < n; i++)
         least = symbol[i] - 1 < least ? symbol[i] - 1 : least;
     return least;
@@ -107,8 +107,8 @@ p2pi_small_float_value(const p2pi_small_float *format, uint32_t pattern)
     return storage;
 }
 
-/* The inverse of the smallest number of the format; 0 where entries have none that is smaller than its normal ones.
- */
+/* Returns the reciprocal of the format's smallest subnormal number, or 0 if that overflows the element type, whose
+ * normal numbers are then never subnormal in the format. */
 static double
 small_unit(const p2pi_small_float *f, p2p_dtype type)
 {

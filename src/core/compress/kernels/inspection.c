@@ -33,7 +33,7 @@
 
 #define BOTH(type, f32_call, f64_call) ((type) == P2P_F32 ? (f32_call) : (f64_call))
 
-/* Whether a part has entries that are neither 0 nor normal numbers. */
+/* Adds a block to the norm, and returns whether it has entries that are neither 0 nor normal numbers. */
 static int
 add_part(p2pi_inspection *self, p2p_view x)
 {
@@ -80,6 +80,6 @@ p2pi_inspection_result(p2pi_inspection *self, p2p_view x)
     sum = p2pi_sum_fold(self->sum);
     if (self->norm == P2PI_NORM_1)
         return sum;
-    /* The rare sums that say little about the squares. */
+    /* Outside this range the squares may have underflowed or overflowed, so the norm is recomputed. */
     return sum > 0x1p-960 && sum < 0x1p1000 ? sqrt(sum) : p2p_vec_norm2(x);
 }

@@ -30,7 +30,7 @@ type_before(p2pi_real format, p2p_dtype type)
     return formats[format].converted ? formats[format].own : type;
 }
 
-/* Numbers of the machine are little-endian on the wire. */
+/* Converts between host byte order and the little-endian wire order. */
 static void
 order_bytes(uint8_t *bytes, size_t count, size_t width)
 {

@@ -73,8 +73,8 @@ bf16_value(uint16_t pattern)
     return (double)float_of((uint32_t)pattern << 16);
 }
 
-/* Pattern of the nearest binary16, ties to even: |v| in units of the last place, rounded by the machine's own nearest
- * even in double (the sum with 2^52 has no fraction left). The carry into the exponent is right as it stands. */
+/* Returns the bit pattern of the nearest binary16, with ties to even. The magnitude is scaled to units in the last
+ * place, and rounded to an integer by adding and subtracting 2^52. A mantissa overflow carries into the exponent. */
 static uint16_t
 f16_near(double v)
 {

@@ -1,4 +1,5 @@
-/* Reduces eight symbols to a one-byte mask, and looks up the positions of its set bits in a table. */
+/* Finds the indices of the non-zero symbols, and the gaps between them (support.h). Eight symbols are reduced to a
+ * one-byte mask, and a table gives the positions of its set bits. */
 #include "core/compress/kernels/support.h"
 
 #include "core/base/numeric/clones.h"

@@ -9,7 +9,7 @@
 #define AVX2 __attribute__((target("avx2,bmi")))
 #define AVX512 __attribute__((target("avx512f,bmi")))
 
-/* Lanes [8 part, 8 part + 8) of 32 floats, and so on. */
+/* Bit i is set if the bit pattern of |x_i| is at least `least`, for 32 entries. */
 AVX2 static inline uint32_t
 reached_f32_avx2(const float *x, int32_t least)
 {

@@ -30,7 +30,8 @@ key_at(p2p_view x, size_t i)
                              : p2pi_top_key_f64(((const double *)x.data)[i]);
 }
 
-/* The lower bits of a key are 0. */
+/* A "key" is an entry's bit pattern without the sign, left-aligned in 64 bits, so keys are ordered like magnitudes.
+ * Returns the number of low bits that are always 0. */
 static unsigned
 unit_of(p2p_dtype type)
 {
@@ -43,7 +44,8 @@ typedef struct {
     size_t rank, count;
 } interval;
 
-/* A histogram divides the interval into parts of at least 2^unit. */
+/* One step of radix selection: splits the interval into buckets at least 2^unit wide, and returns the one that
+ * contains the wanted key. */
 static interval
 narrow(interval v, const uint64_t *key, size_t m, unsigned unit)
 {
@@ -97,10 +99,9 @@ likely_threshold(p2p_view x, size_t k, uint64_t *key)
     return kth_largest(key, m, (size_t)rank, x.type).low;
 }
 
-/*
- * The keys are read while their block is in the cache. After k candidates, a tie with `least` cannot win. A layer of
- * zeros therefore needs no memory for all its entries.
- */
+/* Collects the indices and keys of the entries that reach `least`, block by block so that they are still in the
+ * cache. Once there are k candidates, later ties with `least` cannot win and are skipped, so that a vector of zeros
+ * does not fill the list. */
 static size_t
 collect(p2pi_top *self, p2p_view x, size_t k, uint64_t least)
 {

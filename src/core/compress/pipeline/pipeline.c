@@ -1,4 +1,5 @@
-/* Opens a pipeline: sets up its parts, computes the sizes, and combines the constants of sparsifier and quantiser. */
+/* Opens a pipeline: sets up its parts, computes the sizes, and combines the constants of sparsifier and quantiser.
+ * These are p->s and p->q, and either may be NULL. */
 #include "core/compress/pipeline/pipeline.h"
 
 #include "core/base/varint.h"
@@ -45,7 +46,7 @@ take_scratch(p2pi_pipeline_work *p, const p2pi_codec *c, p2pi_arena *arena)
 
 /* ---- constants */
 
-/* Rounding reals to a narrower format is one more contraction, by the square of its unit. */
+/* Adds the error of rounding to a wire format narrower than the element type, whose unit roundoff is `unit`. */
 static void
 round_constants(p2p_compressor_constants *k, p2pi_real real, p2p_dtype type)
 {
@@ -60,7 +61,8 @@ round_constants(p2p_compressor_constants *k, p2pi_real real, p2p_dtype type)
     k->variance *= (1 + unit) * (1 + unit);
 }
 
-/* Unbiased parts multiply second moments; a quantiser behind a sparsifier only touches the energy that was kept. */
+/* The constants of sparsifier a followed by quantiser b. For unbiased parts, the second moments 1 + omega multiply.
+ * Otherwise the quantiser's error is relative to the squared norm that the sparsifier has kept. */
 static p2p_compressor_constants
 combined_constants(const p2p_compressor_constants *a, const p2p_compressor_constants *b, p2pi_codec_info *info)
 {
@@ -155,7 +157,7 @@ message_bound(const p2pi_pipeline_work *p, const p2pi_codec *c)
 {
     size_t bytes = 1 + P2PI_VARINT_MAX + P2PI_BITS_SPARE, reals = p2pi_real_bytes(p->real);
 
-    /* Exact where every entry is sent as it is: such a message can leave from where it was written. */
+    /* The bound is exact if every entry is sent as a real, so that the message can be sent from this buffer. */
     if (p->q == NULL && p->s->everything)
         return 1 + p->most * reals;
     if (p->flags & P2PI_FLAG_SPARSE)
@@ -167,7 +169,7 @@ message_bound(const p2pi_pipeline_work *p, const p2pi_codec *c)
            p2pi_value_bound(p2pi_quantiser_symbols(p->q, p->most), p->q->largest, p->q->code);
 }
 
-/* Linear and additive compressors: what they write must add, whatever x is. */
+/* The messages of linear and additive compressors must be summable, so their layout cannot depend on x. */
 static bool
 has_fixed_layout(const p2pi_pipeline_work *p)
 {
@@ -218,6 +220,8 @@ p2pi_pipeline_open(p2pi_codec *c, p2pi_arena *arena)
     return open_parts(c, &c->part[c->part[1].member != NULL], arena);
 }
 
+/* Gives scheme c an internal pipeline as its operand, made of the sparsifier `picks` and the quantiser `codes`. Both
+ * receive the scheme's work memory as their parameters. */
 p2p_status
 p2pi_private_pipeline(p2pi_codec *c, p2pi_arena *arena, const p2pi_compressor_vt *picks,
                       const p2pi_compressor_vt *codes)

@@ -16,8 +16,8 @@ p2pi_pipeline_set_stages(p2pi_codec *c)
     uint64_t largest = p->q != NULL ? (uint64_t)p->q->largest * c->shape.nodes : 0;
 
     c->info.stages = 1;
-    /* A support for one vector alone or of any size, symbols that are not one a value, a narrow wire format, fields
-     * beyond 32 bits: messages only. */
+    /* Messages cannot be summed if their support is sent or varies in size, if symbols do not correspond one to one
+     * to values, if the wire format differs from the element type, or if a sum needs more than 32 bits. */
     const bool restores = p->q != NULL && p->q->vt->restore != NULL;
     const bool varies_in_size = p->s != NULL && p->s->least < p->s->most;
     const bool is_narrow = p->q == NULL && p->real != p2pi_real_of(c->shape.type);

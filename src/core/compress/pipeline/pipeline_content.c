@@ -39,6 +39,8 @@ inspect_values(p2pi_quantiser *q, p2p_view y)
     return inspection.found;
 }
 
+/* Rejects non-finite entries. If x has subnormal numbers or negative zeros, it is replaced by a copy with +0
+ * instead. */
 static p2p_status
 clean(const p2pi_pipeline_work *p, p2p_view *x)
 {
@@ -93,7 +95,7 @@ pick_clean(p2pi_pipeline_work *p, p2p_view x, p2pi_pipeline_content *m)
     return P2P_OK;
 }
 
-/* A norm that the wire format or the decoder cannot hold is the caller's to mend. */
+/* Computes the quantiser's scales, and fails if one would overflow in the wire format or when decoded. */
 p2p_status
 p2pi_pipeline_measure(const p2pi_pipeline_work *p, p2pi_pipeline_content *m)
 {

@@ -53,10 +53,9 @@ write_reals(const p2pi_pipeline_work *p, const p2pi_pipeline_content *m, size_t 
     return P2P_OK;
 }
 
-/*
- * Where symbols depend on the entries alone, one read of the vector does everything: scales, which stand before the
- * symbols, are filled in at the end. False: entries must be refused or cleaned, or another code is shorter.
- */
+/* Encodes in a single pass over x, for a quantiser whose symbols do not depend on the norm. The scales in the header
+ * are filled in afterwards. Returns false if the general path is needed: x has non-finite or subnormal entries, the
+ * result is zero, or another code is shorter than fixed-width fields. */
 static bool
 encode_at_once(p2pi_pipeline_work *p, p2p_view x, uint8_t *buf, size_t *len)
 {

@@ -34,10 +34,8 @@ start(tally *t, const p2pi_pipeline_work *p, const p2pi_symbol_counts *first)
     }
 }
 
-/*
- * Whether a first chunk suggests fields. Where another code is a little shorter for it, they may still be the
- * shortest for all.
- */
+/* Starts the tally, and returns whether the first chunk favours fixed-width fields. Another code may be up to 1/32
+ * shorter on this chunk, because the fields may still win on the whole vector. */
 static bool
 suggested(const p2pi_pipeline_work *p, const p2pi_pipeline_content *m, tally *t)
 {
@@ -60,8 +58,8 @@ suggested(const p2pi_pipeline_work *p, const p2pi_pipeline_content *m, tally *t)
     return 8 * values.bytes > bits - bits / 32;
 }
 
-/* No doubt is left: the sizes of all codes that auto allows, the Huffman code aside, for which symbols are too large.
- */
+/* Returns true if the sums prove that code=auto would choose fixed-width fields: the symbols are too large for a
+ * Huffman code, and neither the gamma code nor the best Rice code is shorter. */
 static bool
 sums_confirm(const p2pi_wide_sums *s)
 {

@@ -26,12 +26,13 @@ head_of(const p2pi_pipeline_work *p, const p2pi_codec *c, unsigned flags)
                               .dim = c->shape.dim };
 }
 
-/* Numbers that the configuration implies for a message, n of which stand before its values. */
+/* The counts np, ns and n of the layout above, as implied by the configuration. */
 typedef struct {
     size_t params, scales, n;
 } implied;
 
-/* Values if the message has no count: all entries, or the support that env gives. */
+/* Returns the number of values in a message without a count: the dimension, or the size of the support drawn from
+ * env. */
 static size_t
 implied_values(p2pi_pipeline_work *p, const p2pi_codec *c, const p2p_env *env)
 {
@@ -43,7 +44,7 @@ implied_values(p2pi_pipeline_work *p, const p2pi_codec *c, const p2p_env *env)
     return p->s->vt->pick(p->s, none, p->index);
 }
 
-/* n is what a message with a support says of itself. */
+/* n is the count stated in the message, and is used only if the message sends its indices. */
 static implied
 implied_by(p2pi_pipeline_work *p, const p2pi_codec *c, const p2p_env *env, unsigned flags, size_t n)
 {
@@ -96,7 +97,8 @@ p2pi_pipeline_frame(p2pi_codec *c, const p2p_env *env, const uint8_t *lean, size
     return P2P_OK;
 }
 
-/* Parameters and scales stand before the number of values that implies how many they are. */
+/* Converts a frame's body to a lean message. The numbers of parameters and scales are checked last, because they
+ * depend on the number of values, which follows them. */
 static p2p_status
 strip_body(p2pi_pipeline_work *p, p2pi_codec *c, const p2p_env *env, unsigned flags, const uint8_t *at,
            const uint8_t *end, uint8_t *buf, size_t *lean_len)

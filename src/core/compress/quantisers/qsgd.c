@@ -106,7 +106,7 @@ fill_dithers(const p2pi_quantiser *self, size_t at, size_t n, uint32_t *dither)
             dither[i] = w->round == ROUND_NEAR ? UINT32_C(1) << 31 : 0;
 }
 
-/* Bucket by bucket, to 32 bits each or to bytes. */
+/* Quantises each bucket with its own norm. The output goes to `byte`, or to `symbol` if that is NULL. */
 static void
 quantise(const p2pi_quantiser *self, size_t at, p2p_view y, uint32_t *symbol, uint8_t *byte)
 {

@@ -30,9 +30,9 @@
 enum { FAMILY = 38 };
 
 typedef struct {
-    double *h;       /* of the weights in force */
-    double *norm;    /* a block each */
-    double *uniform; /* an entry each */
+    double *h;       /* the steps for the current weights */
+    double *norm;    /* one per block */
+    double *uniform; /* one per entry */
     p2p_vec value;
 } stepping;
 
@@ -117,7 +117,7 @@ message_bits(const p2pi_codec *c)
     return bits;
 }
 
-/* Norms as receivers have them: no entry is above its block's. */
+/* Writes the block norms and reads them back, so that the encoder uses the same rounded values as the receivers. */
 static p2p_status
 measure(const p2pi_codec *c, p2p_view x, uint8_t *buf)
 {

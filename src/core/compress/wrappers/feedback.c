@@ -86,7 +86,7 @@ ef21_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t 
     return p2pi_codec_decode(c->operand[0], env, buf, *len, &add);
 }
 
-/* The sum is made beside g, so that a message which would make it infinite changes nothing. */
+/* The new g is computed in scratch memory, so that a message which would make it overflow changes nothing. */
 static p2p_status
 ef21_decode(p2pi_codec *c, const p2p_env *env, const uint8_t *buf, size_t len, const p2pi_target *t)
 {

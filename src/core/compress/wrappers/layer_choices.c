@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* The next number of "0/2"; above every layer's if there is none. */
+/* Parses the next number of a list such as "0/2". Returns SIZE_MAX if it is not a valid number. */
 static size_t
 next_layer(p2pi_span *layers)
 {

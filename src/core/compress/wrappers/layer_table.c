@@ -20,7 +20,7 @@ read_size(const char **at, size_t most)
     return size <= most ? (size_t)size : 0;
 }
 
-/* "784x10", or "784", of at most `most` entries; 0 rows if it is neither. */
+/* Parses "784x10" or "784". The result has size 0 if the text is invalid or gives more than `most` entries. */
 static p2pi_layer_span
 read_layer(const char **at, size_t begin, size_t most)
 {
@@ -33,7 +33,8 @@ read_layer(const char **at, size_t begin, size_t most)
     return l;
 }
 
-/* How many layers the text has, which go to `layer` unless that is NULL; 0 if they are not those of dim entries. */
+/* Parses sizes such as "784x10/10*3" into `layer`, which may be NULL. Returns the number of layers, or 0 if the text
+ * is invalid or the sizes do not add up to dim. */
 static size_t
 read_layers(const char *at, size_t dim, p2pi_layer_span *layer)
 {
@@ -109,7 +110,8 @@ p2pi_layer_table_fuse(p2pi_layer_table *self, size_t most)
     self->count = blocks;
 }
 
-/* count and sizes are below 2^32: their products fit. */
+/* Returns layer i's share of `count` by the largest remainder method, but at least 1. The products cannot overflow,
+ * because the count and the sizes are below 2^32. */
 uint64_t
 p2pi_layer_table_part(const p2pi_layer_table *self, size_t i, uint64_t count)
 {

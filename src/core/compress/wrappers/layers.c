@@ -31,7 +31,7 @@ typedef struct {
 } layers_param;
 
 typedef struct {
-    p2pi_container parts; /* one a layer */
+    p2pi_container parts; /* one per layer */
     p2pi_layer_table table;
 } layering;
 
@@ -70,7 +70,7 @@ count_at(const p2pi_choice *part, const p2p_option *o)
     return o->type == P2P_OPT_COUNT && k->share == 0 && k->count > 0 ? k : NULL;
 }
 
-/* Counts are of the whole vector: they become this layer's part. Shares are shares of the layer already. */
+/* Replaces each absolute count, such as k=1000, by layer i's share of it. Percentages need no change. */
 static void
 divide_counts(const p2pi_codec *c, const p2pi_layer_table *table, size_t i)
 {

@@ -15,7 +15,7 @@ typedef struct {
     double a;
 } scaled_param;
 
-/* work: the factor */
+/* c->work holds the factor a. The operand's `moment` and `gain` are H and g above. */
 static p2p_status
 scaled_open(p2pi_codec *c, p2pi_arena *arena)
 {

@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-/* In the order of the option. */
+/* In the order of the choices of the `delimiter` option, after "auto". */
 static const char delimiters[] = { ',', ';', '\t', ' ' };
 static const char *const delimiter_names[] = { "comma", "semicolon", "tab", "space" };
 
@@ -67,7 +67,8 @@ guess_delimiter(p2pi_grid *grid, size_t *best)
     return P2P_OK;
 }
 
-/* The mark of numpy.savetxt may also be part of a name, as in "# visits". */
+/* Reports that a leading "# " was removed from the header. numpy.savetxt writes this prefix, but it could also be
+ * part of a name, as in "# visits". */
 static p2p_status
 report_header_mark(void *user, char *line)
 {

@@ -1,7 +1,6 @@
-/*
- * This parser is hand-written because no library was suitable: libcsv is under the LGPL, fast-cpp-csv-parser needs
- * the columns at compile time, and zsv is not in Debian 12. Nor do they accept a run of spaces as a delimiter.
- */
+/* Splits CSV records into fields (csv_fields.h). This parser is hand-written because no library was suitable: libcsv
+ * is under the LGPL, fast-cpp-csv-parser needs the columns at compile time, and zsv is not in Debian 12. Nor do they
+ * accept a run of spaces as a delimiter. */
 #include "tables/data/formats/csv_fields.h"
 
 #include "core/base/grow.h"
@@ -89,7 +88,7 @@ cut_plain(char *field, char delimiter)
     return end;
 }
 
-/* All quotes of the record are closed. */
+/* Splits a record in place and passes its fields to the visitor. All its quotes must be closed. */
 static p2p_status
 split(splitter *self, char *at)
 {

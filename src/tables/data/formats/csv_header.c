@@ -98,7 +98,8 @@ count_words(const head *self, int finding)
     return count;
 }
 
-/* Names that are numbers are the 0, 1, 2 of pandas, years, or ascending numbers next to a word above numbers. */
+/* Numbers in the first record are column names if they are pandas' default names 0, 1, 2, ..., consecutive years, or
+ * ascending numbers beside a word that heads a numeric column. */
 static bool
 numbers_are_names(const head *self)
 {
@@ -133,7 +134,8 @@ guess_header(const head *self)
     return header;
 }
 
-/* A word above numbers is a name. Without one, a word that occurs again in its column is probably a level. */
+/* Returns true if the supposed header is probably data. A word that heads a numeric column indicates a real header.
+ * Failing that, a word that recurs in its column is probably a category. */
 static bool
 looks_like_row(const head *self)
 {

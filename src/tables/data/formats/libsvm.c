@@ -52,7 +52,7 @@ take_token(char **rest)
     return token;
 }
 
-/* Digits as a number of at most INDEX_MAX; 0 if there are none, INDEX_MAX + 1 if it is larger. */
+/* Parses the leading digits. Returns 0 if there are none, and INDEX_MAX + 1 for any number above INDEX_MAX. */
 static uint32_t
 read_index(const char *token, const char **end)
 {

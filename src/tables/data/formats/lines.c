@@ -34,7 +34,8 @@ typedef struct {
     size_t unconverted; /* bytes of an incomplete character at the start of `encoded` */
 } line_reader;
 
-/* K if STEM.1ofK SUFFIX is there, else 0. */
+/* A data set may be split into files such as a.1of3.csv, a.2of3.csv and a.3of3.csv. Returns the number of parts, or 0
+ * if there is no first part. */
 static unsigned
 count_parts(const char *stem, size_t stem_len, const char *suffix)
 {

@@ -50,6 +50,8 @@ count_row(void *user, const p2pi_cells *row)
     return P2P_OK;
 }
 
+/* Adds the optional columns in ascending order of their missing values ("gaps"), and marks as TOO_MANY those that
+ * would leave fewer than half of the rows that are complete in the required columns. */
 p2p_status
 p2pi_gaps_choose(const p2pi_survey *survey, p2pi_gap_role *roles)
 {

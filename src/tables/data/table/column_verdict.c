@@ -27,7 +27,7 @@ is_letter(char c)
     return is_lower(c) || is_upper(c);
 }
 
-/* The words have no capital letters, and end with NULL. The text may have capital letters. */
+/* Looks the text up, ignoring case, in a NULL-terminated list of lower-case words. */
 static bool
 is_among(const char *text, const char *const *words)
 {
@@ -191,7 +191,7 @@ ends_like_identifier(const char *name)
     return is_among(last_word(name), endings);
 }
 
-/* Consecutive years are a feature. */
+/* A column that counts up by 1 is a row index, unless its values look like years. Otherwise the name decides. */
 static bool
 is_identifier(const char *name, const p2pi_column_facts *c, size_t rows)
 {
@@ -226,6 +226,8 @@ is_free_text(const p2pi_column_facts *c)
            (distinct > 3 && 2 * distinct >= c->numbers + c->words);
 }
 
+/* is_mark: a text column with empty cells is informative even if it has only one word, like a tick box. SPOILED means
+ * a numeric column with a few stray words, and CODES any other mixture of words and numbers that is not free text. */
 p2pi_column_quality
 p2pi_column_verdict(const p2pi_survey *survey, size_t i)
 {
@@ -268,7 +270,8 @@ is_classification(const p2pi_survey *survey, size_t i)
            is_among(last_word(grid->names[survey->table.roles.used[i]]), endings);
 }
 
-/* At a small site, an ordinary category has few rows for each level too. */
+/* Free text counts as an identifier only if it has many distinct values, because at a small site an ordinary
+ * categorical column also has few rows per level. */
 static bool
 identifies_rows(const p2pi_survey *survey, size_t i)
 {
@@ -280,7 +283,8 @@ identifies_rows(const p2pi_survey *survey, size_t i)
     return (distinct >= MANY && !is_classification(survey, i)) || (distinct >= FEW && distinct == survey->rows);
 }
 
-/* The scan reports the errors of the file. */
+/* Finds the first feature column that seems to identify the rows. Errors in the file are left for the scan to
+ * report. */
 p2p_status
 p2pi_table_find_identifier(const p2pi_table *table, p2pi_title *out)
 {

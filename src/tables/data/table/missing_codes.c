@@ -1,6 +1,6 @@
-/*
- * Detects sentinel numbers that probably mean a missing value, such as -99 in a column of weights (missing_codes.h).
- */
+/* Detects sentinel numbers that probably mean a missing value, such as -99 in a column of weights (missing_codes.h).
+ * Such a number is called a "code". tails[0] holds the smallest distinct values of a column, and tails[1] the negated
+ * largest ones, both in ascending order. */
 #include "tables/data/table/missing_codes.h"
 
 #include "core/base/decimal.h"
@@ -8,12 +8,10 @@
 #include <math.h>
 #include <string.h>
 
-/*
- * The gap is the distance of a value from the rest of its column. The numbers are chosen by hand.
- * A value with the digits of a code needs a gap as wide as the rest, as 9 has among the answers 1 to 5.
- */
+/* The "gap" is the distance of a value from the rest of its column. A value with the typical digits of a code needs a
+ * gap as wide as the range of the rest, as 9 has among the answers 1 to 5. The factors were chosen by hand. */
 enum { FAR_RANGES = 10 }; /* Any other value needs this multiple, which a long tail hardly reaches twice. */
-enum { FAR_STEPS = 5 }; /* The only negative value needs this multiple of the next step: -1 before 0, 1, 2 is none. */
+enum { FAR_STEPS = 5 };   /* A lone negative code needs this multiple of the next step, unlike -1 in -1, 0, 1, 2. */
 
 static void
 insert(p2pi_tail *self, double value)
@@ -86,7 +84,8 @@ is_far(const p2pi_extremes *self, size_t side, size_t codes)
     return gap >= range || (is_only_negative && gap >= FAR_STEPS * (tail->of[codes + 1].value - edge));
 }
 
-/* A survey may have two codes side by side, such as 998 for a refusal and 999. */
+/* Sets *code to the most extreme value on this side, and returns its row count if it looks like a code, or else 0. A
+ * questionnaire may use two adjacent codes, such as 998 for a refusal and 999. */
 size_t
 p2pi_extremes_code(const p2pi_extremes *self, size_t side, double *code)
 {

@@ -36,7 +36,8 @@ p2pi_table_is_missing(const p2pi_table *self, const p2pi_cells *row, size_t k)
                                  : p2pi_number_is_missing(row->numbers[k], self->grid.input->param.na.s);
 }
 
-/* In a file with both marks, one of them separates thousands. */
+/* Rejects a mixture of decimal points and commas, since one of them must then separate thousands. c->point and
+ * c->comma are the first rows with each mark. A comma is certainly decimal unless the number looks like 1,234. */
 static p2p_status
 check_mark(p2pi_table *self, const char *text, p2pi_number_form form)
 {
@@ -133,7 +134,8 @@ read_cell(p2pi_table *self, const p2pi_cells *row, size_t k, double *value)
 
 /* ---- rows */
 
-/* This test comes first, because a dropped row must add no level. Only features are replaced by a mean. */
+/* Returns true if the row is dropped for a missing value. With missing=mean, only features are imputed. The test
+ * precedes the parsing of the cells, because a dropped row must not add a level. */
 static bool
 is_dropped(const p2pi_table *self, const p2pi_cells *row)
 {
@@ -160,7 +162,8 @@ is_zero(const p2pi_cells *row, size_t k)
     return row->texts[k] == NULL ? row->numbers[k] == 0 : p2pi_cell_number(row->texts[k], &value) && value == 0;
 }
 
-/* Such a row is in no loss. It must not count for the limits of a site, or remain in the sums of the columns. */
+/* A row with weight 0 or no trials does not affect the loss, so it must not count towards a site's privacy limits or
+ * the column statistics. */
 static bool
 is_weightless(const p2pi_table *self, const p2pi_cells *row)
 {
@@ -245,7 +248,7 @@ read_auxiliary(p2pi_table *self, const p2pi_cells *row, double numbers[P2PI_AUXI
     return P2P_OK;
 }
 
-/* A level counts its rows, so a column that is also a feature is not read again. */
+/* Reuses the value if the site column is also a feature, because reading it again would count the row twice. */
 static p2p_status
 read_site(p2pi_table *self, const p2pi_cells *row, double *site)
 {
@@ -296,7 +299,8 @@ read_row(void *user, const p2pi_cells *row)
                                                    .auxiliary = roles->has_auxiliary ? auxiliary : NULL });
 }
 
-/* One warning has all columns with the code of this side of column `first`. It clears their tails. */
+/* Issues one warning for all columns, from `first` on, that have this suspected missing-value code at the same end
+ * (`side`) of their range. Their counts are cleared so that they are not reported again. */
 static void
 warn_of_code(p2pi_table *self, size_t first, size_t side, double code)
 {
