@@ -16,13 +16,14 @@ class Game:
     start: np.ndarray
     layers: tuple
     error: Callable  # relative, of x
+    # The feasible set is either the box from `lower` to `upper`, or a product of simplices if `total` is set.
     lower: object = -np.inf
     upper: object = np.inf
     total: float = 0  # each layer is a simplex with this sum
 
 
 def solve(game, size=1, force=1, dtype=np.float64, method="cold-vi", node={}, **settings):
-    """x is multiplied by `size`, and F by `force`. Returns the node of rank 0, and its result in the first units."""
+    """Solve the game with x rescaled by `size` and F by `force`. Return node 0, and its x in the original units."""
     arguments = {"lower": size * np.array(game.lower), "upper": size * np.array(game.upper)}
     if game.total:
         arguments = {"set": "|".join([f"simplex:total={size * game.total!r}"] * len(game.layers))}
@@ -78,7 +79,9 @@ def zero_sum(payoffs):
 
 
 def cournot():
-    """Murphy, Sherali, Soyster, Math. Programming 24, 1982."""
+    """The oligopoly of five firms from Murphy, Sherali and Soyster, Math. Programming 24, 1982, with its
+    equilibrium.
+    """
     cost, beta = [10, 8, 6, 4, 2], [1.2, 1.1, 1, 0.9, 0.8]
 
     def margin(x, i):
@@ -89,7 +92,10 @@ def cournot():
 
 
 def transport():
-    """Dantzig, Linear programming and extensions, 1963. Several plans have the least cost."""
+    """The transport problem from Dantzig, Linear programming and extensions, 1963, as a primal-dual game.
+
+    Several plans have the optimal cost of 153.675, so the error measures cost and feasibility instead of distance.
+    """
     cost, limits = 0.09 * np.array([2.5, 1.7, 1.8, 2.5, 1.8, 1.4]), np.array([350, 600, -325, -300, -275])
     plants = np.kron(np.eye(2), np.ones(3))
     matrix = np.vstack([plants, -np.tile(np.eye(3), 2)])
@@ -110,7 +116,7 @@ def random_matrix():
 
 
 def blotto():
-    """6 against 5 soldiers on 3 fields."""
+    """A Colonel Blotto game with 6 against 5 soldiers on 3 battlefields of different values."""
     plans = lambda count: np.array([p for p in itertools.product(range(count + 1), repeat=3) if sum(p) == count])
     return zero_sum(deal(np.sign(plans(6)[:, None] - plans(5)) @ [1, 1.5, 2], 4))
 
@@ -130,14 +136,17 @@ def bilinear():
 
 
 def discriminator():
-    """The second player begins and ends at 0."""
+    """A bilinear game in which the second player's initial point and solution are both 0."""
     draw = np.random.default_rng(7).uniform
     matrices = [saddle(np.eye(5) + draw(-1, 1, (5, 5)) / 2) for _ in range(4)]
     return affine(matrices, np.c_[np.zeros((4, 5)), draw(-1, 2, (4, 5))], (5, 5))
 
 
 def max_entropy():
-    """A die with the mean 4.5. One node has the entropy, and two have a constraint each."""
+    """Find the distribution of a die with mean 4.5 and maximum entropy, which is geometric.
+
+    x holds six probabilities and two multipliers. One node has the entropy, and the others have one constraint each.
+    """
     faces = np.arange(1.0, 7)
     ratio = max(np.roots((faces - 4.5)[::-1]).real)
 

@@ -13,7 +13,10 @@ from scipy.optimize import linprog, lsq_linear, minimize
 
 @dataclasses.dataclass
 class Part:
-    """Minimise x'Hx/2 + c'x with lo <= Ax <= hi. All entries after the budgets are shared."""
+    """One node's program: minimise x'Hx/2 + c'x with lo <= Ax <= hi.
+
+    The first len(share) entries of x count towards budgets, and the neighbours may hold copies of the others.
+    """
 
     H: np.ndarray
     c: np.ndarray
@@ -143,7 +146,7 @@ def platoon(cars=8, steps=20):
 
 
 def with_budgets(parts, edges, equalities=0):
-    """Join the parts into one program."""
+    """Return the Problem for these parts, whose reference solution comes from solving them as one program."""
     dim, total = len(parts[0].c), np.sum([p.share for p in parts], 0)
     sums = np.tile(np.eye(len(total), dim), len(parts))
     rows = [np.eye(sums.shape[1])[[i * dim + k, j * dim + s]] for i, p in enumerate(parts) for k, j, s in p.copies]

@@ -55,7 +55,10 @@ def test_applications_that_keep_restarting_get_a_verdict(victims, topology):
 
 @pytest.mark.parametrize("shift", [0, 1])
 def test_an_application_that_returns_after_the_verdict(shift):
-    """It gets the model and the verdict only if its data are the same."""
+    """Node 3 is suspended just before the end, whose time a first run measures, and returns 20 s later.
+
+    It gets the model and the verdict only if its data have not changed, that is, if `shift` is 0.
+    """
     simulation = simulate()
     simulation.run(lambda swarm, rank: life(simulation, swarm))
     last_rounds = simulation.seconds - 0.15

@@ -19,6 +19,7 @@ def exact_means(nodes, step):
 
 
 def refuse(_):
+    """A callback for `settle` and `leave` that fails the test if a node tries to send or load a state."""
     raise AssertionError("equal states must not travel")
 
 
@@ -55,6 +56,7 @@ def test_real_nodes_get_the_bits_of_the_simulator():
     results = run(average, local_swarm(4)) + p2popt.simulate(4).run(average)
     assert_equal_bits(results)
     error = results[0][0][3] - exact_means(4, 1)[3]
+    # The default compressor adds noise, but no bias.
     assert 0.01 < error.std() < 0.2 and abs(error.mean()) < 0.002
 
 
@@ -63,11 +65,13 @@ def test_the_traffic_does_not_grow_with_the_swarm():
         short, long = (p2popt.simulate(nodes).run(lambda swarm, _: average(swarm, steps=steps)) for steps in (1, 2))
         return max(after[2] - before[2] for before, after in zip(short, long))
 
-    assert bytes_of_a_step(16) < 1.5 * bytes_of_a_step(4)  # 5 times with one hop
+    assert bytes_of_a_step(16) < 1.5 * bytes_of_a_step(4)  # sending to every peer would give 15 / 3 = 5
 
 
 @pytest.mark.parametrize("bandwidth, hops", [("1Gbps", 1), ("1Mbps", 2)])
 def test_the_chosen_number_of_hops_is_the_faster_one(bandwidth, hops):
+    """Compare the choice for the true links with the other choice, which wrong assumptions about the links force."""
+
     def seconds(expected_hops, **assumed):
         simulation = p2popt.simulate(4, latency="30ms", bandwidth=bandwidth)
         results = simulation.run(lambda swarm, _: average(swarm, steps=4, **assumed))
@@ -98,6 +102,10 @@ def test_error_feedback_delivers_all_entries_of_a_biased_compressor(nodes):
 
 
 def test_exact_unused_and_overflowing_layers():
+    """Exact layers bypass compression, and a node that omits a layer contributes zeros to its mean.
+
+    If no node submits a layer, the output keeps its old value of 7. One infinite entry turns a whole layer into NaN.
+    """
     values = np.random.default_rng(1).normal(size=50).astype(np.float32)
 
     def node(swarm, rank):
@@ -133,8 +141,13 @@ def test_a_mean_names_the_nodes_that_it_leaves_out():
 
 
 def test_the_leader_has_the_most_steps_and_has_not_renounced():
+    """The leader is the node whose state the others load. At first that is node 1, which has taken 9 steps.
+
+    Nodes 0 and 1 then renounce their states, so they load that of node 2, whose last byte is 12.
+    """
+
     def node(swarm, rank):
-        state, seen = bytearray([rank]) * 3_000_000, []  # three portions
+        state, seen = bytearray([rank]) * 3_000_000, []  # large enough to be sent in three pieces
 
         def take(data):
             state[:] = data
@@ -150,6 +163,9 @@ def test_the_leader_has_the_most_steps_and_has_not_renounced():
 
 
 def test_a_node_returns_after_close_and_the_end_names_an_absent_node(caplog):
+    """Nodes 0 and 1 close after three steps, and only node 1 returns. Each result counts the states that
+    were loaded.
+    """
     simulation = p2popt.simulate(3, compute=1, latency="1ms")
 
     def session(swarm, last):
@@ -196,6 +212,10 @@ def test_a_mean_leaves_out_a_node_with_an_old_state():
 
 
 def test_nodes_with_an_old_state_continue_if_the_leader_fails():
+    """Node 0 is the furthest ahead, but closes without sending its state. Node 2 then loads that of node 1, at step
+    5.
+    """
+
     def node(swarm, rank):
         with p2popt.Averager(swarm, {"x": (1,)}, steps=[9, 5, 4][rank]) as averager:
             if rank == 0:
@@ -225,7 +245,7 @@ def test_nodes_with_other_layers_are_refused():
 
 @pytest.mark.parametrize("nodes", [2, 3])
 def test_the_layers_of_an_abandoned_gradient_do_not_count(nodes):
-    """A backward pass may fail when its last layers have left."""
+    """A backward pass may fail after its last layers have been sent. Here node 0 sends 100s and then starts again."""
 
     def node(swarm, rank):
         with p2popt.Averager(swarm, SHAPES) as averager:

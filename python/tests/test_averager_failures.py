@@ -17,9 +17,10 @@ SHAPES = {f"layer {index}": (WIDTH,) for index in range(LAYERS)}
 
 
 def train(swarm, during=lambda steps: None, is_done=lambda outcome: True):
-    """Minimise the distance from the rank. `during` is called when the last layers of a step have left.
+    """Minimise the distance of every entry from the node's rank, so that the optimum is the mean of the live ranks.
 
-    The training ends after 30 steps in a row for which is_done was true at all nodes.
+    `during` is called after the layers of a step have been submitted. The training ends after 30 consecutive steps in
+    which is_done was true at all nodes; state[0] counts them.
     """
     state, mean = np.zeros(LAYERS * WIDTH + 1, np.float32), np.zeros(WIDTH, np.float32)
     x, outcome = state[1:].reshape(LAYERS, WIDTH), None
@@ -69,6 +70,8 @@ def test_two_nodes_are_killed():
 
 
 def test_the_steps_keep_their_speed_without_a_failed_node():
+    """Node 2 stops after five steps. The others must not wait for the 4 s timeout in each of the remaining 95."""
+
     def node(swarm, rank):
         with p2popt.Averager(swarm, {"x": (4,)}) as averager:
             while averager.steps < (5 if rank == 2 else 100):
@@ -110,6 +113,7 @@ def forward(listeners, cut):
 
 
 def test_one_end_of_a_cut_link_fails_and_names_it():
+    """The link between nodes 0 and 3 passes through a proxy, which drops all traffic from step 3 onwards."""
     cut = context.Event()
     with socket.create_server(("127.0.0.1", 0)) as to_0, socket.create_server(("127.0.0.1", 0)) as to_3:
         ports, detours = free_ports(4), {(3, 0): to_0.getsockname()[1], (0, 3): to_3.getsockname()[1]}

@@ -110,7 +110,10 @@ def test_frequent_spikes_do_not_raise_the_threshold():
 @pytest.mark.parametrize("unit, coefficient", [(1, 3), (1000, 0.003)])
 @pytest.mark.slow
 def test_a_rare_feature_is_learnt(unit, coefficient):
-    """It occurs in 8 rows, or in one minibatch of 16. In large units it dominates the norm of those."""
+    """The feature occurs in 8 rows, so about one minibatch in 16 contains it.
+
+    In large units it dominates the gradient of those minibatches, which then look like outliers.
+    """
     rows = np.c_[X, unit * (np.arange(2000) < 8)]
     labels = Y + coefficient * rows[:, -1]
     result = train([site(rank, rows=rows, labels=labels) for rank in range(4)], 13, rounds=400)

@@ -27,6 +27,7 @@ def table(tmp_path_factory):
 
 
 def distance(table, output, *options):
+    """Run p2popt on the table, and return the largest error of a coefficient."""
     path, optimum = table
     command = [
         os.environ["P2POPT"],

@@ -80,7 +80,7 @@ class At(transformers.TrainerCallback):
 
 
 def trainer_of(model, folder, ranks, callbacks, count=8, **options):
-    """With the default options, a step has all sequences of a node, in two batches."""
+    """With the default options, each step accumulates all of a node's sequences in two batches."""
     defaults = dict(per_device_train_batch_size=4 * len(ranks), gradient_accumulation_steps=2, max_steps=6)
     defaults.update(learning_rate=0.02, eval_strategy="steps", eval_steps=2, save_steps=2, logging_strategy="no")
     arguments = TrainingArguments(
@@ -120,6 +120,10 @@ def test_two_trainers_evaluate_and_save_as_one_with_all_data(lora, tmp_path):
 
 
 def test_trainers_stop_early_by_the_mean_loss_and_load_the_same_best_model(tmp_path):
+    """No evaluation improves the loss by 100. Node 0 has a patience of 1, so all stop at the second one,
+    in step 4.
+    """
+
     def node(swarm):
         callbacks = [EarlyStoppingCallback(1 + 5 * swarm.rank, 100), TrainerCallback(swarm)]
         options = dict(max_steps=40, load_best_model_at_end=True, metric_for_best_model="loss")
@@ -173,7 +177,9 @@ def test_trainers_with_different_numbers_of_steps_are_refused(tmp_path):
 
 
 class Classifier(lightning.LightningModule):
-    """Its steps never call the module itself. A batch is the number of the samples of each rank."""
+    """Its steps bypass the module's own forward pass. A batch is just an index, for which `samples` generates the
+    data.
+    """
 
     def __init__(self, ranks, seed=0, action=lambda module: None):
         super().__init__()
@@ -258,6 +264,8 @@ def test_lightning_with_manual_optimization(tmp_path):
 
 
 def test_one_lightning_trainer_that_stops_early_stops_all(tmp_path):
+    """No epoch improves the loss by 100. Node 0 has a patience of 1, so all stop after two epochs of three steps."""
+
     def node(swarm):
         options = dict(min_delta=100, patience=1 + 5 * swarm.rank, check_on_train_epoch_end=False)
         stopping = lightning.pytorch.callbacks.EarlyStopping("val_loss", **options)

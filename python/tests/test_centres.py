@@ -10,7 +10,9 @@ ROWS, FEATURES = 600, 150
 
 
 def table():
-    """Returns columns in mixed units, of which one has years and a third lie far from 0, and their true scores."""
+    """Return features in mixed units and noisy linear scores. Column 0 holds years, and 49 others have
+    large means.
+    """
     random = np.random.default_rng(0)
     X = random.normal(size=(ROWS, FEATURES)) * random.lognormal(0, 1, FEATURES)
     X[:, 0] = random.integers(1990, 2020, ROWS)
@@ -58,6 +60,7 @@ def test_the_bound_holds_with_unix_seconds_and_a_constant_column(tolerance):
 @pytest.mark.filterwarnings("ignore::p2popt.ToleranceWarning")
 @pytest.mark.parametrize("mean, penalty, dtype", [(1.7e9, 1e-2, "f32"), (1.7e9, 0, "f64")])
 def test_a_huge_mean_excuses_no_error(mean, penalty, dtype):
+    """A column with a huge mean may prevent convergence, but the run must not report success at a wrong point."""
     random = np.random.default_rng(2)
     X = random.normal(size=(ROWS, 140))
     y = X[:, :20] @ random.normal(size=20) / 3 + random.normal(size=ROWS)
@@ -101,7 +104,7 @@ def test_a_slowly_converging_data_set_gets_restart_cycles():
 
 
 def readings(width, features=2):
-    """Returns columns, of which the first is spread over this width, and labels that depend on it."""
+    """Return features whose first column is uniform on [0, width], and labels that depend on that column."""
     random = np.random.default_rng(0)
     X = random.normal(size=(200 + 4 * features, features))
     X[:, 0] = width * random.random(len(X))
@@ -139,6 +142,9 @@ def test_single_precision_cannot_hold_a_huge_intercept(offset, width):
 
 @pytest.mark.parametrize("offset, outcome, warnings", [(0, "converged", 0), (1.7e9, "stationary", 1)])
 def test_flat_directions_cause_a_warning(offset, outcome, warnings, caplog):
+    """Fit a line with a user-defined gradient, which is not centred. The offset makes its two columns nearly
+    collinear.
+    """
     X, y = np.vander(offset + np.arange(100.0), 2), 20 + np.sin(np.arange(100))
     jac = [lambda w, a=X[i::2], b=y[i::2]: a.T @ (a @ w - b) for i in range(2)]
     assert p2popt.minimize(None, [0, 0], jac=jac, rounds=2000).verdict.outcome == outcome

@@ -1,4 +1,8 @@
-"""The certified error bound of a run with max-byzantine, compared with numpy."""
+"""The certified error bound of a run with max-byzantine, compared with NumPy.
+
+After the last round, each site publishes a "post", a summary of its loss near the result. The bound, verdict.figure,
+must hold for every set of sites that could be the honest ones. verdict.covered lists the sites that it includes.
+"""
 
 import itertools
 import json
@@ -31,7 +35,9 @@ def loss(u, y, is_logistic):
 
 
 def least_loss(X, y, is_logistic, l1=0, l2=0):
-    """Newton's method. A lasso gets coordinate descent."""
+    """Return the minimum of the penalised loss, found by Newton's method or, with an l1 penalty, by coordinate
+    descent.
+    """
     a = np.c_[X - X.mean(0), np.ones(len(y))]
     if l1 + l2 == 0:
         left, values, _ = np.linalg.svd(a / abs(a).max(0), full_matrices=False)
@@ -50,6 +56,7 @@ def least_loss(X, y, is_logistic, l1=0, l2=0):
 
 
 def error(X, y, x, sites, is_logistic=False, l1=0, l2=0):
+    """Return the excess loss of x on these sites, relative to the excess loss of the best constant model."""
     X, y = X[np.isin(SITE, sites)], y[np.isin(SITE, sites)]
     value = loss(X @ x[:-1] + x[-1], y, is_logistic) + l1 * abs(x[:-1]).sum() + l2 * x[:-1] @ x[:-1] / 2
     least = least_loss(X, y, is_logistic, l1, l2)
@@ -57,6 +64,7 @@ def error(X, y, x, sites, is_logistic=False, l1=0, l2=0):
 
 
 def largest_error(X, y, result, **model):
+    """Return the largest error over the possible honest sets: all covered sites, or all but one."""
     covered = result.verdict.covered
     return max(
         error(X, y, result.x, s, **model) for s in [covered, *itertools.combinations(covered, len(covered) - 1)]
@@ -117,7 +125,10 @@ def test_one_cell_of_9999_gives_a_true_bound():
 
 
 def test_outliers_do_not_spoil_the_constant_of_huber():
-    """The mean label is far from the best constant. This model is worse than a constant on the other rows."""
+    """Two outliers move the mean label far from the best constant, so it would be too easy a baseline.
+
+    The run stays at a model that is worse than a constant on the other rows, so its relative error must exceed 1.
+    """
     X, y = table(False)
     y[[0, ROWS]] = 9999
     verdict = fit(X, y, "huber", start=[-0.3, 0.3, 0, 0], step=1e-12, rounds=1).verdict
@@ -140,6 +151,9 @@ def test_the_tolerance_is_the_limit():
 
 
 def test_a_call_warns_if_the_error_bound_omits_an_unnamed_site():
+    """Site 3 has shifted labels and is excluded in both runs. Only the run that does not declare it
+    Byzantine warns.
+    """
     X, y = table(False)
     y[SITE == 3] += 100
     with pytest.warns(RuntimeWarning) as caught:
@@ -185,6 +199,9 @@ def test_a_saved_model_records_what_its_bound_covers(tmp_path):
 
 
 def test_a_swarm_with_too_many_sets_tests_its_losses():
+    """There are 1140 ways to choose 17 honest sites out of 20, so the verdict only compares losses with
+    a constant's.
+    """
     X, y = table(False)
     result = p2popt.solve(X, y, "least-squares", 20, max_byzantine=3, shard="contiguous", rounds=30, tolerance=0)
     losses, constant = ((u - y).reshape(20, -1) ** 2 for u in (X @ result.x[:-1] + result.x[-1], y.mean()))
@@ -227,6 +244,8 @@ def test_a_user_problem_without_hessians_needs_values():
 
 
 def play(noises):
+    """Solve a game in which each site adds this much noise to its operator. Return each site's x and verdict."""
+
     def player(swarm, rank):
         x, g, random = np.ones(2), np.zeros(2), np.random.default_rng(rank)
         with p2popt.Node(swarm, x, g, game=True) as node:

@@ -11,6 +11,7 @@ pytestmark = pytest.mark.filterwarnings("ignore")
 @pytest.mark.parametrize("lower", [0, 1e-9])
 @pytest.mark.parametrize("start", [10, 100])
 def test_a_vi_steps_back_into_the_domain(start, lower):
+    """The operator has a pole at a price of 0. Supply equals demand at the prices 100 / 50 and 100 / 200."""
     supply, demand = lambda price: np.array([50.0, 200]), lambda price: -100 / price
     result = p2popt.solve_vi([supply, demand], [start] * 2, bounds=[(lower, None)], rounds=1000)
     assert result.success and result.x == pytest.approx([2, 0.5])
@@ -23,6 +24,9 @@ def test_a_steep_exponential_is_solved(level):
 
 
 def test_a_long_way_back_is_no_ray():
+    """The operator is constant for most of the way to the solution, which must not be mistaken for
+    unbounded growth.
+    """
     result = p2popt.solve_vi([lambda x: np.exp(x) - 1e6] * 2, [-1e4], rounds=1000)
     assert "no solution" not in result.message
 
@@ -49,8 +53,8 @@ def assert_quartic_is_solved(seed):
 
 
 def test_a_hessian_that_stays_stale_is_given_up():
-    assert_quartic_is_solved(seed=4)  # this run buys a dense Hessian
+    assert_quartic_is_solved(seed=4)  # with this seed, the run measures a dense Hessian
 
 
 def test_newton_steps_reach_a_singular_minimum():
-    assert_quartic_is_solved(seed=1)  # this one makes a Newton attempt first
+    assert_quartic_is_solved(seed=1)  # with this seed, the run tries Newton steps first

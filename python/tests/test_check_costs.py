@@ -20,6 +20,7 @@ def planning_problem(horizon, period):
     gradients = [
         lambda u, r=r: (1 + r / 2) * response.T @ (response @ u - path - r / 10) + 0.05 * u for r in range(ROBOTS)
     ]
+    # 1.75 is the mean of the robots' weights 1 + r / 2.
     hessian = 1.75 * response.T @ response + 0.05 * np.eye(horizon)
     return gradients, np.linalg.solve(hessian, -np.mean([g(np.zeros(horizon)) for g in gradients], 0))
 
@@ -55,6 +56,7 @@ def solve_correlated_quadratic(dim):
 
 
 def test_the_root_sends_less_than_one_unrounded_factor():
+    """The whole run must send less than one triangular factor of the Hessian would take in double precision."""
     dim = 100
     assert solve_correlated_quadratic(dim).bytes_sent < 8 * dim * (dim + 1) / 2
 
@@ -98,6 +100,7 @@ def sparse_logistic_problem(dim):
 
 
 def planted(gradient, optimum):
+    """Shift the nodes' gradients so that their mean vanishes at `optimum`. Return them and the optimum."""
     shift = np.mean([gradient(rank, optimum) for rank in range(NODES)], 0)
     return [lambda x, rank=rank: gradient(rank, x) - shift for rank in range(NODES)], optimum
 
@@ -119,7 +122,7 @@ def points_of_run(problem, start, **settings):
 @pytest.mark.parametrize("make, dim", [(easy_problem, 3000), (sparse_logistic_problem, 1500)])
 @pytest.mark.slow
 def test_a_fast_run_pays_for_no_sketch(make, dim):
-    """A run without second-order information orders no sketch, and solves these problems as quickly."""
+    """The baseline, second_order="no", never measures a Hessian sketch, and solves these problems just as quickly."""
     _, usual = points_of_run(make(dim), np.zeros(dim))
     _, plain = points_of_run(make(dim), np.zeros(dim), second_order="no")
     assert len(usual) <= 1.15 * len(plain)
@@ -179,7 +182,9 @@ def test_a_near_start_costs_no_more(make, dim):
 
 
 def test_a_near_start_does_not_sit_out_the_cycle_of_its_matrix():
-    """That cycle would last 136 rounds, unless the speed of the iterate shows that the goal is reached."""
+    """A restart cycle with a dense preconditioner would last 136 rounds here. It must end early once the iterate has
+    slowed down enough to indicate convergence.
+    """
     problem = easy_problem(120)
     cold, near = (points_of_run(problem, start)[0] for start in (np.zeros(120), problem[1] + 1e-6))
     assert near.nit <= 1.2 * cold.nit

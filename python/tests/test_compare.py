@@ -52,6 +52,7 @@ def test_python_and_the_tool_agree(options, tmp_path):
     result = compare(methods, **options)
     assert result.measure == expected["measure"] and len(result.standings) == len(expected["rows"]) == 3
     for found, row in zip(result.standings.values(), expected["rows"]):
+        # The third row is the control, in which the nodes do not communicate.
         assert (found.label, found.verdict, found.at_edge) == (row["label"], row["verdict"], row["at_edge"])
         assert list(found.candidates) == [candidate["values"] for candidate in row["candidates"]]
         assert found.scores == pytest.approx([math.inf if s is None else s for s in row["scores"]], rel=1e-9)
@@ -95,6 +96,9 @@ def test_results_that_show_little_have_a_notice(caplog):
 
 @pytest.mark.parametrize("measure", ["bits_per_node when gap <= 1e-6", "gap when bits_per_node >= 12000"])
 def test_a_method_that_sends_little_gets_no_verdict_before_it_has_sent_enough(measure, tmp_path, caplog):
+    """After 20 rounds, top-1 has sent too few bits to be compared with the dense method. After 300 it has sent
+    enough.
+    """
     methods = {"dense": dict(method="gd"), "sparse": dict(method="ef21", compressor="topk:k=1")}
     options = dict(topology="star", measure=measure, tuning_seeds=1, seeds=2)
     for rounds, verdict in (20, "undecided"), (300, "loses"):
@@ -107,6 +111,8 @@ def test_a_method_that_sends_little_gets_no_verdict_before_it_has_sent_enough(me
 
 
 def test_the_control_has_its_last_value_within_a_budget():
+    """The control is the baseline without communication, which every comparison includes."""
+
     def control(measure):
         return compare(["dgd"], rounds=5, candidates=1, measure=measure).standings["no communication"].scores
 
@@ -154,6 +160,8 @@ def test_wrong_arguments_are_refused(methods, arguments, message):
 
 
 def test_a_value_below_the_known_minimum_is_refused(monkeypatch):
+    """The test declares x = 0 to be optimal. Its logistic loss is log 2 = 0.693, which the methods soon beat."""
+
     def wrong_optimum(objective):
         check(lib.p2p_objective_set_solution(objective, [0.0] * (X.shape[1] + 1)))
 

@@ -31,6 +31,7 @@ def test_a_linear_program_has_the_solution_and_the_multipliers_of_scipy():
 
 
 def test_a_node_of_a_swarm_meets_either_limit_of_a_row():
+    """Minimising |x|^2 puts x_0 at its lower limit and x_1 at its upper limit. The multipliers equal -2 x."""
     ranges = Linear(np.eye(4), [1, -5, -1, -np.inf], [5, -2, 1, np.inf])
     work = lambda swarm, _: p2popt.minimize(SQUARES[0], np.ones(4), jac=True, constraints=ranges, swarm=swarm)
     for result in p2popt.simulate(2).run(work):
@@ -39,7 +40,11 @@ def test_a_node_of_a_swarm_meets_either_limit_of_a_row():
 
 
 def test_players_share_a_constraint():
-    """Without row 0, they choose 4 and 2. Both pay one price for it, and the mean of their operators has half of it."""
+    """The players would choose 4 and 2, but row 0 limits their sum to 3.5.
+
+    The expected values solve F_0 = F_1 = -price on that row. The library averages the two operators, so its
+    multiplier is half the price.
+    """
     players = [lambda x: np.array([2 * x[0] + x[1] - 10, 0]), lambda x: np.array([0, 3 * x[1] - x[0] / 2 - 4])]
     shared = Linear([[1, 1], [1, 0]], -np.inf, [3.5, 9])
     result = p2popt.solve_vi(players, [0, 0], bounds=[(0, None)], constraints=shared)
@@ -94,6 +99,7 @@ def test_an_unbounded_program_ends_early_and_names_its_entries():
     ids=["weak curvature", "far row", "far bound", "large price", "hidden slope", "rounded limits"],
 )
 def test_a_problem_with_a_solution_shows_no_ray(gradient, rows, keywords):
+    """The iterates of these problems drift for a long time, but must not be diagnosed as infeasible or unbounded."""
     with warnings.catch_warnings():
         warnings.simplefilter("ignore", p2popt.ToleranceWarning)
         result = p2popt.minimize(None, [0, 0], jac=[gradient], constraints=rows, rounds=2000, **keywords)
@@ -101,6 +107,9 @@ def test_a_problem_with_a_solution_shows_no_ray(gradient, rows, keywords):
 
 
 def test_a_smaller_tolerance_shows_a_small_conflict_of_large_entries():
+    """The rows demand x_0 - x_1 >= 1 and x_0 - x_1 <= 0. With x near 1e7, that is a relative violation
+    of only 1e-7.
+    """
     far, apart = [lambda x: 2 * (x - 1e7)] * 2, Linear([[1, -1], [1, -1]], [1, -np.inf], [np.inf, 0])
     with pytest.warns(p2popt.ToleranceWarning, match="not converged"):
         result = p2popt.minimize(None, [0, 0], jac=far, constraints=apart, tol=1e-9, options={"maxiter": 1000})

@@ -47,6 +47,9 @@ def test_join_repeats_the_short_loader(caplog):
 
 
 def test_without_join_both_nodes_say_that_they_differ(caplog):
+    """The epochs have different lengths, so a mean may lack the other node and differ from 5. Each such
+    mean warns.
+    """
     first, second = simulated(lambda swarm, rank: three_epochs(swarm, rank, False))
     assert first[0] != second[0]
     for rank, (_, means, _) in enumerate([first, second]):
@@ -57,6 +60,8 @@ def test_without_join_both_nodes_say_that_they_differ(caplog):
 
 
 def test_join_completes_an_accumulation():
+    """The loaders have 2 and 7 batches, and a round accumulates 3. Both are therefore repeated up to 9 batches."""
+
     def node(swarm, rank):
         site, seen = Site(swarm), []
         for count, batch in enumerate(site.sync.join(range(2 + 5 * rank)), 1):
@@ -70,6 +75,8 @@ def test_join_completes_an_accumulation():
 
 
 def test_a_node_that_returns_has_the_epoch_of_the_swarm():
+    """Node 0 restarts in round 12. The run has 12 epochs, each of at least the 5 batches of the longer loader."""
+
     def node(swarm, rank, fails=True):
         site = Site(swarm)
         while site.sync.epoch < 12:

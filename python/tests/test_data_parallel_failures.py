@@ -50,13 +50,17 @@ class Training:
         return self
 
     def until_all_are_back(self):
-        """All nodes end five steps after the first step with all of them."""
+        """Train until all four nodes take part, which makes the mean of 1 + rank 2.5, and then for five
+        more steps.
+        """
         while self.sync.mean(1 + self.rank) != 2.5:
             self.step()
         return self.until(self.sync.round + 5)
 
     def result(self):
-        """Return the state before `leave`, which would repair it."""
+        """Return the state as it was before `leave`, because that call makes the replicas equal and would hide a
+        drift.
+        """
         result = [*flat(self.model), self.schedulers[0].last_epoch, self.optimizer.param_groups[0]["lr"]]
         self.sync.leave()
         return result
@@ -88,6 +92,8 @@ def test_a_node_returns_with_the_model_the_optimizer_and_the_schedulers(nodes, f
 
 @pytest.mark.parametrize("uses_optimizer", [False, True])
 def test_the_steps_keep_their_speed_without_a_failed_node(uses_optimizer):
+    """Node 2 stops after five steps. The others must not wait for the 4 s timeout in each of the remaining 95."""
+
     def node(swarm, rank):
         steps = 5 if rank == 2 else 100
         if uses_optimizer:
@@ -102,6 +108,10 @@ def test_the_steps_keep_their_speed_without_a_failed_node(uses_optimizer):
 
 
 def test_the_leader_fails_while_it_gives_its_state():
+    """Node 2 restarts and needs the state. Node 0 is interrupted while serialising it, so node 1 must send it
+    instead.
+    """
+
     class Fuse:
         def state_dict(self):
             if self.burns:
@@ -135,6 +145,10 @@ def interrupt(*_arguments, **_keywords):
 @pytest.mark.parametrize("place", ["backward pass", "wait"])
 @pytest.mark.parametrize("continues", [False, True])
 def test_a_script_catches_an_interrupt_within_a_round(place, continues, monkeypatch, caplog):
+    """Node 1 is interrupted in its ninth step. It either trains on and ends with the common model, or leaves with a
+    warning that its model may differ.
+    """
+
     def step(averager, *arguments, original=p2popt.Averager.step, **keywords):
         return (interrupt if averager.swarm.rank in waiting else original)(averager, *arguments, **keywords)
 
@@ -177,6 +191,8 @@ def test_nodes_that_return_without_their_optimizers_do_not_end_the_last_one(node
 
 @pytest.mark.parametrize("counts_itself", [False, True])
 def test_a_restarted_script_with_its_own_counter_is_warned(counts_itself, caplog):
+    """A restarted script that counts 30 steps from 0, instead of reading sync.round, outlasts the other nodes."""
+
     def script(swarm, steps):
         model, sync = hooked(network(), swarm)
         sync.register(optimizer := momentum(model))
@@ -233,7 +249,7 @@ def test_the_mean_is_that_of_the_remaining_nodes():
 # ---- four processes
 
 
-# The last layers of this model leave before the backward pass reaches the first one.
+# This model is so wide that its last layers are sent before the backward pass reaches the first one.
 Wide = functools.partial(Training, width=320)
 
 
@@ -245,7 +261,7 @@ def test_the_killed_owner_of_a_slice_is_started_again():
     def node(swarm):
         training = Wide(swarm).until(5)
         if swarm.rank == 0:
-            training.model[0].bias.register_hook(die)  # The later layers have left.
+            training.model[0].bias.register_hook(die)  # The later layers have been sent.
             training.step()
         return training.until_all_are_back().result()
 
@@ -302,7 +318,10 @@ async def forward(targets):
 
 
 def test_one_end_of_a_cut_link_sits_out():
-    """Nodes 0 and 1 reach each other through a forwarder. The optimum of node r is 3 r."""
+    """Nodes 0 and 1 reach each other through a forwarder, which is killed in step 10.
+
+    Node 1 then drops out. The optimum of node r is 3 r, so the others converge to (0 + 6 + 9) / 3 = 5.
+    """
 
     def node(rank):
         warnings, handler = [], logging.Handler(logging.WARNING)
@@ -376,7 +395,7 @@ def test_an_application_can_restart_after_catching_an_interrupt():
 def test_a_model_that_travels_for_minutes_ends_no_node(keys):
     def node(swarm, rank):
         torch.manual_seed(rank)
-        model = nn.Linear(1000, 200, bias=False)  # 114 s on the line
+        model = nn.Linear(1000, 200, bias=False)  # 800 kB, which take 114 s at 56 kbit/s
         optimizer = torch.optim.SGD(model.parameters(), 0.01)
         if keys:
             optimizer = Optimizer(optimizer, model, swarm)

@@ -1,4 +1,4 @@
-"""The copies between a CUDA device and the node. The device is pretended, so streams and kernels are not tested."""
+"""The copies between a CUDA device and the node. The device is simulated, so streams and kernels are not tested."""
 
 import numpy as np
 import pytest
@@ -82,6 +82,7 @@ def test_a_device_changes_no_result(method, dtype, pinned):
     def node(swarm, device):
         _, saved = part(swarm, device, range(11), [])
         values, _ = part(second.replace(rank=swarm.rank), device, range(11, 18), saved)
+        # Each run pins a buffer for 3 trainable parameters of 16 entries. Unfreezing the fourth needs a larger one.
         assert pinned == ([48, 48, 64] if device is DEVICE else [])
         return values
 

@@ -30,6 +30,7 @@ def bowl(x, centre=1.3):
 
 
 def ripple(x):
+    """A bowl whose slope is hidden by much larger pseudo-random noise."""
     return 1 + 1e-9 * bowl(x) + 1e-6 * math.sin(1e15 * x[0])
 
 
@@ -44,6 +45,7 @@ def test_a_fit_leaves_a_bound_at_which_its_terms_cancel(least):
     "noisy", [lambda x: round(bowl(x), 2), lambda x: round(bowl(x), 5), lambda x: bowl(x.astype(np.float32))]
 )
 def test_one_node_may_round_its_values(noisy):
+    """The optimum lies midway between the centres 2.7 and 1.3. Because of the noise, the message recommends `jac`."""
     result = p2popt.minimize([functools.partial(bowl, centre=2.7), noisy], [0], rounds=400)
     assert result.verdict.outcome == "converged" and "jac" in result.message
     assert_allclose(result.x, 2, rtol=1e-4)

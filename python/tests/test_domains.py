@@ -25,7 +25,10 @@ def solve(nodes, method, gradient, start, swarm={}, **options):
 
 
 def test_a_check_discards_a_point_without_a_gradient():
-    """The equilibrium is from Murphy, Sherali, Soyster 1982. The check tries x = 0, because x has shrunk."""
+    """The Cournot market of Murphy, Sherali and Soyster (1982), with their equilibrium.
+
+    Because x shrinks far below its initial value, a convergence check tries x = 0, where the price is infinite.
+    """
     cost, beta = np.array([10, 8, 6, 4, 2]), np.array([1.2, 1.1, 1, 0.9, 0.8])
 
     def cournot(i, x):
@@ -85,7 +88,10 @@ def test_no_gradient_is_asked_outside_the_bounds(method, constants):
 
 @pytest.mark.filterwarnings("ignore::p2popt.ToleranceWarning")
 def test_a_closed_road_does_no_harm():
-    """The flows are from Sheffi, Urban Transportation Networks, 1985, times 1000."""
+    """Traffic is split among three roads, and a fourth that is closed by a travel time of 1e20.
+
+    The expected flows are from Sheffi, Urban Transportation Networks, 1985, multiplied by 1000.
+    """
     free, capacity = np.array([10, 20, 25.0]), np.array([2e3, 4e3, 3e3])
 
     def times(_, x):
@@ -99,6 +105,11 @@ def test_a_closed_road_does_no_harm():
 @pytest.mark.filterwarnings("ignore::p2popt.ToleranceWarning")
 @pytest.mark.parametrize("subsidy", [1, 1e20])
 def test_an_entry_at_its_cap_leaves_no_gap_and_hides_none(subsidy):
+    """The subsidised route fills its cap of 0.2, and the other two split the rest 3 : 1, which equalises their times.
+
+    A huge subsidy may prevent convergence, but the verdict must still be truthful.
+    """
+
     def times(_, x):
         return 1 + x[0], 1 + 3 * x[1], -subsidy
 

@@ -95,7 +95,7 @@ def test_the_summary_points_out_overfitting(count, overfits, tmp_path):
 
 
 def test_the_summary_counts_clipped_minibatches(tmp_path):
-    """The two wrong labels cancel in the constant with which the model starts."""
+    """Two labels are huge outliers. They have opposite signs, so that they cancel in the initial intercept."""
     random = np.random.default_rng(0)
     rows = random.normal(size=(4000, 3))
     labels = rows.sum(1) + random.normal(size=4000)

@@ -108,6 +108,7 @@ def test_logreg_l2_minimises_the_objective_of_the_benchmark(monkeypatch):
 
 
 def test_flamby_learns_from_all_hospitals(monkeypatch):
+    """The input is 0, so the best bias is the mean of the targets 0, 3 and 9."""
     torch = pytest.importorskip("torch")
     hospitals = [[(torch.zeros(1), torch.tensor([target]))] for target in (0.0, 3.0, 9.0)]
     for solver in solvers("p2popt_flamby.py", monkeypatch):

@@ -34,6 +34,10 @@ def wrap(kind, model, swarm):
 
 
 def check(node, kind, precision):
+    """Run `node` in two processes, and compare the result with a plain PyTorch loop.
+
+    The reference for Optimizer averages the parameters of two models, and that for DataParallel averages gradients.
+    """
     models = [network() for _ in range(2 if kind is Optimizer else 1)]
     optimizers = list(map(momentum, models))
     for step in range(STEPS):

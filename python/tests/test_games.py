@@ -47,6 +47,7 @@ def test_an_offset_of_all_payoffs_costs_no_rounds():
 
 
 def test_a_restart_keeps_the_progress_of_the_easiest_game():
+    """With an identity Jacobian, restart cycles may take at most twice as many rounds as a run without them."""
     game = games.affine(games.deal(np.eye(4), 4), games.deal(-np.arange(1.0, 5), 4), (4,))
     assert assert_solved(game, second_order="no").round <= 2 * assert_solved(game, method="cold-vi:restart=0").round
 
@@ -103,6 +104,7 @@ def test_the_steps_shrink_if_single_operators_are_not_monotone():
 
 @pytest.mark.parametrize("spec", ["ball:r=1", "l1:lambda=1"])
 def test_a_prox_over_two_layers_keeps_its_solution(spec):
+    """The solution is a fixed point of x = prox(x - F(x)), where the prox is a projection or soft thresholding."""
     curvature, offset = np.array([1.0, 1, 30, 30]), np.array([3.0, -0.5, 20, -40])
     game = games.affine([np.diag(curvature)] * 2, [-offset] * 2, (2, 2))
     _, x = games.solve(game, node={"set": spec})
@@ -111,6 +113,7 @@ def test_a_prox_over_two_layers_keeps_its_solution(spec):
 
 
 def test_an_infeasible_program_is_not_solved():
+    """The game is the Lagrangian of min x subject to x <= -1 and x >= 0."""
     game = games.affine([games.saddle(np.ones((1, 1)))] * 2, [[1, -1]] * 2, (1, 1), lower=0)
     with pytest.warns(p2popt.ToleranceWarning, match="not converged"):
         games.solve(game, rounds=500, tolerance="auto")

@@ -11,6 +11,7 @@ import pytest
 import p2popt
 
 NODES = 8
+# Time-varying topologies, which the tests below call schedules.
 SCHEDULES = ["one-peer", "matchings:ring", "erdos-renyi:redraw=yes,p=0.3"]
 FAULTS = (
     "--transport sim:latency=20ms,churn=4,churn-every=0.5s,churn-for=1s --return-timeout 5min --round-timeout 0.5"
@@ -96,6 +97,7 @@ def test_every_topology_solves_a_bounded_fit_and_a_variational_inequality(topolo
     random, planted = np.random.default_rng(1), np.array([1.0, 0, 2, 3])
     K, q = random.normal(size=(nodes, 4, 4)), random.normal(size=(nodes, 4))
     M = K - K.transpose(0, 2, 1) + 0.1 * np.eye(4)
+    # The mean operator at `planted` becomes (0, 1, 0, 0), so that point solves the problem on the orthant.
     q += [0, 1, 0, 0] - M.mean(0) @ planted - q.mean(0)
     np.savetxt("game.csv", np.c_[M.reshape(-1, 4), q.ravel()], delimiter=",")
     assert distance(run(topology, "--transport sim -r 2000 -p affine-game:set=orthant -d game.csv"), planted) < 1e-4

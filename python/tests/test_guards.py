@@ -25,12 +25,16 @@ def run(gradient, start, swarm={}, nodes=2, **options):
 
 
 def test_a_goal_that_has_overflowed_is_not_met():
+    """The start at 1e300 makes the automatic tolerance overflow, which must not count as meeting it."""
     swarm = {"method": "cold:step=0.01", "rounds": 200, "tolerance": "auto"}
     _, node = run(lambda x, rank, _: 1e-150 * (x - rank), [1e300], swarm, smoothness=1, convexity=1e-150)
     assert node.verdict.outcome == "not converged"
 
 
 def test_another_order_of_a_sum_is_no_noise():
+    """A relative jitter of 1e-14 imitates a varying order of summation, and must not count as a
+    stochastic gradient.
+    """
     jitter = np.random.default_rng(0).uniform
     _, node = run(lambda x, rank, _: (x - 1 - rank) * (1 + jitter(-1e-14, 1e-14, 3)), np.zeros(3))
     assert node.verdict.outcome == "converged"
@@ -38,6 +42,8 @@ def test_another_order_of_a_sum_is_no_noise():
 
 @pytest.mark.parametrize("lost_in", [25, 40])
 def test_a_run_fails_if_its_origin_has_lost_its_gradient(lost_in):
+    """After round `lost_in`, node 1 returns NaN everywhere, even at the point where the restart cycle began."""
+
     def gradient(x, rank, node):
         return (x - rank - 1) ** 3 + (np.nan if rank == 1 and node.round > lost_in else 0)
 
@@ -46,6 +52,8 @@ def test_a_run_fails_if_its_origin_has_lost_its_gradient(lost_in):
 
 
 def test_a_run_leaves_a_saddle_as_soon_as_a_trial_point_shows_it():
+    """Gradient steps keep x[1] at 0 and so lead to a saddle point. The minima have x[1] = 1 or -1."""
+
     def gradient(x, rank, _):
         return [(1 + rank) * x[0] + x[2] / 2, x[1] ** 3 - x[1], x[0] / 2 + x[2]]
 
@@ -66,6 +74,10 @@ def test_single_precision_with_given_constants_converges(constants):
 
 
 def test_a_service_without_a_solution_does_not_overflow():
+    """In continuous mode, a constant operator drives x towards minus infinity. It must stay within the range of
+    floats.
+    """
+
     def operator(x, rank, node):
         assert node.round == 0 or abs(x[0]) < 1e30
         if node.round == 2000:
@@ -76,6 +88,9 @@ def test_a_service_without_a_solution_does_not_overflow():
 
 
 def test_a_narrow_interval_does_not_spoil_the_sketch():
+    """The Hessian has six steep directions for a low-rank sketch to find, but the bounds leave almost no space to
+    probe entry 0.
+    """
     entries = np.arange(520)
     steep = np.cos(np.outer(np.arange(1, 7), entries**2)) * np.sqrt(1e4 / 260)
     best = 1.5 + np.cos(entries)
@@ -96,23 +111,28 @@ def play(operator, start, step, rounds, **options):
 
 
 def test_a_weak_entry_that_is_not_solved_gives_no_success():
+    """The residual of x[1] is only 1e-9, although that entry stays near 0 and its solution is 1."""
     assert play(lambda x: [1, 1e-9] * (x - 1), np.zeros(2), 0.5, 300) == "not converged"
 
 
 def test_an_entry_that_is_rounding_noise_does_not_delay_a_game():
+    """The solution of x[1] is -1e-28, which is negligible next to x[0] = 1."""
     assert play(lambda x: [x[0] - 1, x[1] / 100 + 1e-30], np.zeros(2), 0.5, 400) == "converged"
 
 
 def test_a_check_tries_0_for_an_entry_that_tends_to_it():
+    """x[1] decays geometrically, so its relative error stays large until a convergence check sets it to 0."""
     assert play(lambda x: [x[0] - 1, x[1] / 10], [0.0, 1], 0.5, 520) == "converged"
 
 
 def test_a_huge_condition_number_excuses_no_error():
+    """The declared smoothness is 1e20 times too large, so the steps are too short to move x."""
     _, node = run(lambda x, *_: x - 1, [5.0], {"rounds": 200, "tolerance": "auto"}, smoothness=1e20, convexity=1)
     assert node.verdict.outcome == "not converged"
 
 
 def test_a_large_problem_finds_a_solution_at_0():
+    """The two gradients add up to 4 x, so the solution is exactly 0."""
     a = np.random.default_rng(0).normal(size=520)
     swarm = {"rounds": 300, "tolerance": "auto"}
     x, node = run(lambda x, rank, _: x - a if rank else 3 * (x + a / 3), np.cos(np.arange(520)), swarm)
@@ -120,6 +140,11 @@ def test_a_large_problem_finds_a_solution_at_0():
 
 
 def test_the_sums_of_a_checkpoint_give_no_verdict_on_other_data():
+    """Resume from each of the last ten rounds of a run, after the optimum has moved from 2 to 6.
+
+    A checkpoint may contain the sums of an unfinished convergence check, which must not confirm the old optimum.
+    """
+
     def work(swarm, rank, centre, state=None):
         x, g, saved = np.zeros(1), np.zeros(1), {}
         with p2popt.Node(swarm, x, g, state=state, smoothness=2, convexity=1) as node:
@@ -137,11 +162,14 @@ def test_the_sums_of_a_checkpoint_give_no_verdict_on_other_data():
 
 
 def test_a_run_stays_in_a_corner_if_f_bends_down_only_outside():
+    """f = x[0] x[1] has a saddle at 0, but its directions of descent violate x >= 0."""
     x, node = run(lambda x, *_: x[::-1], np.zeros(2), {"rounds": 100, "tolerance": "auto"}, lower=0)
     assert node.verdict.outcome == "stationary" and not x.any()
 
 
 def test_a_bound_that_stalls_near_its_floor_is_accepted():
+    """The error bound stalls near the limit set by rounding. The solution is (0.5, -1, 4), clipped to the box."""
+
     def gradient(x, rank, _):
         return [30, 1, 0.1] * (x - [0.5, -rank, 3 + rank])
 
@@ -153,6 +181,8 @@ def test_a_bound_that_stalls_near_its_floor_is_accepted():
 
 
 def test_probes_that_have_left_the_domain_become_shorter():
+    """The tiny curvature of x[1] calls for long probes, but the gradient is NaN beyond a distance of 0.01."""
+
     def gradient(x, rank, _):
         return np.array([x[0] - 1 - rank, 1e-24 * (x[1] - 1) + (0 if abs(x[1] - 1) < 1e-2 else np.nan)])
 
@@ -169,6 +199,7 @@ def test_a_game_reaches_a_solution_with_an_entry_at_0():
 
 
 def test_a_loose_tolerance_does_not_loosen_the_residual_of_a_wide_table():
+    """With 130 columns for 40 rows, the fit can be exact, and it must be so even with a tolerance of 10."""
     random = np.random.default_rng(0)
     rows, labels = random.normal(size=(40, 130)), random.normal(size=40)
     fit = p2popt.solve(rows, labels, "least-squares:intercept=no", 2, method="gd", tolerance=10, rounds=2000)
@@ -183,6 +214,7 @@ def test_minibatches_that_have_learnt_nothing_give_no_success():
 
 
 def test_traces_in_unused_strategies_do_not_delay_a_game():
+    """Strategies outside the equilibrium can keep tiny probabilities, which must not hold up the verdict."""
     payoffs = np.random.default_rng(1).normal(size=(6, 5))
     node, _ = games.solve(games.zero_sum(games.deal(payoffs, 3)), rounds=1100, tolerance="auto")
     assert node.verdict.outcome == "converged"
@@ -198,6 +230,7 @@ def test_an_exact_fit_need_not_stall_before_it_ends():
 
 
 def test_the_way_down_from_a_saddle_is_no_stall():
+    """x[1] starts at a saddle point, and its gradient grows for much of the way to the minima at 1000 and -1000."""
     swarm = {"method": "cold", "rounds": 400, "tolerance": "auto"}
     x, node = run(lambda x, *_: [x[0] - 1, (x[1] / 1e3) ** 2 * x[1] - x[1]], [3.0, 0], swarm)
     assert node.verdict.outcome == "converged"

@@ -31,7 +31,7 @@ libc = ctypes.CDLL(None)
 
 @contextlib.contextmanager
 def entered(namespace):
-    """This thread, and the processes that it starts, are in the namespace. None: in a new one."""
+    """Move this thread, and the processes that it starts, into a network namespace, or into a new one for None."""
     with open("/proc/thread-self/ns/net") as earlier:
         if libc.setns(namespace.fileno(), CLONE_NEWNET) if namespace else libc.unshare(CLONE_NEWNET):
             pytest.skip("network namespaces need root")
@@ -112,7 +112,7 @@ class Training:
             ((model(inputs) - targets).square().sum() / 2).backward()
             optimizer.step()
             self._rounds[rank] = sync.round
-        last = flat(model)  # leave would repair it
+        last = flat(model)  # before leave, which could hide differences between the nodes
         sync.leave()
         return first, last, "\n".join(record.getMessage() for record in log.buffer)
 
@@ -134,7 +134,7 @@ class Training:
 
 @pytest.fixture(scope="module")
 def trainings():
-    """The swarms wait for their lines, so they run side by side."""
+    """Run the three swarms concurrently, because they spend most of their time waiting for the slow links."""
     if not shutil.which("ip") or not shutil.which("tc"):
         pytest.skip("ip or tc is missing")
     with contextlib.ExitStack() as stack:
@@ -157,6 +157,7 @@ def test_a_swarm_loses_a_node_and_takes_it_back(trainings, name):
     firsts, lasts, logs = trainings[name].results()
     start, mean = flat(new_model(0)), sum(map(optimum, range(NODES))).reshape(-1).numpy() / NODES
     assert all(np.array_equal(first, start) for first in firsts[:VICTIM])
+    # The restarted node must begin with the swarm's partly trained weights, and not its own from seed 77.
     assert (
         np.corrcoef(firsts[VICTIM], start)[0, 1] > 0.2 > abs(np.corrcoef(firsts[VICTIM], flat(new_model(77)))[0, 1])
     )

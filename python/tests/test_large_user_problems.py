@@ -21,7 +21,9 @@ def minimize(gradient, start, rounds, **keywords):
 
 @pytest.mark.slow
 def test_a_large_quartic_is_solved():
-    """Long probes shorten its scales. The verdict must not use them, or it comes with errors far above these."""
+    """Long probes overestimate the curvature near a quartic's minimum. A verdict based on the resulting scales would
+    accept errors far above 1e-3.
+    """
     solution = np.arange(1.0, 1001)
     result = minimize(lambda x, own: 4 * own * (x - solution) ** 3, np.full(1000, 2.0), 1500)
     assert result.success
@@ -29,6 +31,8 @@ def test_a_large_quartic_is_solved():
 
 
 def test_a_run_follows_the_floor_of_a_valley():
+    """A Rosenbrock-like function, (x_0 - 1)^2 + 100 sum (x_0 - x_k^2)^2, whose minima have |x_k| = 1."""
+
     def gradient(x, own):
         walls = 200 * own * (x[0] - x * x)
         g = -2 * walls * x
@@ -55,7 +59,7 @@ def test_three_flat_directions_are_stretched():
 
 @pytest.mark.slow
 def test_a_changing_curvature_is_followed_within_bounds():
-    """x + c / x has its minimum at the root of c."""
+    """x + c / x has its minimum at the square root of c."""
     roots = np.geomspace(1e-1, 1e1, 600)
     result = minimize(lambda x, own: own * (1 - (roots / x) ** 2), np.ones(600), 1000, bounds=[(1e-3, 5)] * 600)
     assert result.success

@@ -13,7 +13,7 @@ def wide_table(rows, features):
 
 
 def minimum(X, y, penalty):
-    """By coordinate descent."""
+    """Return the minimum of the lasso objective, found by coordinate descent."""
     X, errors, w = X - X.mean(0), y.mean() - y, np.zeros(X.shape[1])
     curvatures = np.mean(X * X, 0)
     for _ in range(300):
@@ -48,7 +48,10 @@ def test_a_lasso_converges_although_rounding_keeps_its_gap_up():
 
 @pytest.mark.filterwarnings("ignore::p2popt.ToleranceWarning")
 def test_an_exact_fit_with_a_weak_penalty_is_no_success():
-    """A vector with 12 entries fits the labels. The residual is tiny at each exact fit, also at a dense one."""
+    """A vector with 12 non-zeros fits the labels exactly, so its penalty is an upper bound on the minimum.
+
+    Dense exact fits also have a tiny residual, but they are not optimal and must not count as converged.
+    """
     random, penalty = np.random.default_rng(0), 1e-10
     X, sparse = random.normal(size=(128, 256)), np.zeros(256)
     sparse[random.choice(256, 12, False)] = random.normal(size=12)

@@ -1,4 +1,7 @@
-"""Swarm.launched and Swarm.gathered. tests/launch/ runs the real launchers."""
+"""Swarm.launched and Swarm.gathered. tests/launch/ runs the real launchers.
+
+A "card" is a peer record: the name, address and public keys that a node passes to the all-gather.
+"""
 
 import concurrent.futures
 import os
@@ -74,6 +77,7 @@ def test_a_card_has_no_secret_key():
 
 
 def card_of_rank_1():
+    """Capture the peer record of rank 1 from an all-gather that then fails on purpose."""
     cards = []
     with pytest.raises(p2popt.InvalidArgument):
         p2popt.Swarm.gathered(lambda card: cards.append(card) or [], 1, 2, interface="lo")
@@ -122,6 +126,8 @@ def test_ctrl_c_ends_the_wait_for_other_ranks():
 
 
 class Store(dict):
+    """An in-memory substitute for the key-value store of torch.distributed."""
+
     lock = threading.Lock()
     set, get = dict.__setitem__, dict.__getitem__
 
@@ -133,6 +139,9 @@ class Store(dict):
 
 @pytest.mark.parametrize("earlier", [0, 1, 2])
 def test_the_store_may_have_the_cards_of_ranks_before_a_restart(earlier):
+    """Before the restart, `earlier` of the two ranks wrote to the store. One rank alone leaves an unfinished
+    all-gather.
+    """
     store = Store()
 
     def old(rank):

@@ -21,10 +21,12 @@ WISHES = np.array([3.0, 5.0, 10.0])
 
 
 def consumer(wish, **more):
+    """Return a node with the cost (x - wish)^2 / 2, given by its prox, that contributes 4 to a common budget."""
     return LocalProblem(1, lambda w, t: (wish + w * t) / (1 + w), **{"share": [4], **more})
 
 
 def test_the_defaults_meet_a_budget_and_leave_a_large_one_unused():
+    """The wishes add up to 18. With a budget of 3 * 4, each node gives up 2, whereas 3 * 7 satisfies them all."""
     results = solve_local([consumer(wish) for wish in WISHES])
     assert np.allclose([r.x[0] for r in results], WISHES - 2, atol=1e-5)
     assert all(r.end == "tolerance" and r.residual <= 1e-6 and r.nodes == 3 for r in results)
@@ -51,6 +53,9 @@ def test_gradients_with_bounds_and_private_entries():
 
 
 def test_slow_gradient_steps_on_a_private_entry_are_not_reached():
+    """The private entry x[1] has a curvature of 1e-4, so it moves little per round while still far from
+    its optimum.
+    """
     nodes = [LocalProblem(2, grad=lambda x: [x[0], 1e-4 * (x[1] - 1)], smoothness=1, share=[1])] * 2
     with pytest.warns(p2popt.ToleranceWarning, match="not converged"):
         assert solve_local(nodes, rounds=60, tolerance=1e-6)[0].end == "rounds"
@@ -176,5 +181,6 @@ def test_the_processes_of_charge_share_the_connection(tmp_path):
     parts = [problems.charger(need, 11.0 * (np.arange(6) < hours), tariff, 0.02, 4) for need, hours in cars]
     plans = np.array([out.split() for out, _, _ in charge(tmp_path / "a", cars)], float)
     assert problems.with_budgets(parts, []).error(plans) < 1e-6 and plans.sum(0).max() == pytest.approx(12)
+    # The first two cars need 30 within two hours, in which the connection supplies only 2 * 12.
     for _, error, status in charge(tmp_path / "b", [(20, 2), (10, 2), (5, 6)]):
         assert status == 1 and "cannot be met" in error

@@ -19,9 +19,10 @@ def named(name):
 
 
 def solved(problem, **settings):
-    """The residuals of the power flow are about 20 times smaller than its error.
+    """Run the problem, assert that it was solved well within the 3000 allowed rounds, and return the run.
 
-    The limit on the last round shows that the run ended well within the 3000 rounds that it may use.
+    The tolerance is tighter than the required error because the power flow's residuals are about 20 times smaller
+    than its error.
     """
     run = problems.run(problem, **{"compressor": FOUR_BITS, "tolerance": 1e-8, "return_timeout": 100, **settings})
     assert run.status == 0 and run.ends == [TOLERANCE] * len(problem.parts), run.log
@@ -49,6 +50,9 @@ def test_nodes_are_killed_frozen_and_cut_off(name):
 
 
 def test_a_failed_link_keeps_the_solution_of_copies_but_is_never_reached():
+    """A link fails for good. After convergence, in round 700, that does no harm. In round 30 it leaves the copies
+    inconsistent, and the run must end at its round limit.
+    """
     problem = named("power_flow")
     run = problems.run(problem, cut=(*problem.edges[4], 700, 9999), rounds=900, tolerance=0, report_every=10)
     assert len(run.absent) > 10 and problem.error(run.x) <= 1e-6
@@ -75,11 +79,15 @@ def test_a_lost_node_takes_its_share_with_it():
 
 
 def test_the_hold_of_a_lost_node_leaves_rounds_for_the_others():
+    """Node 3 is lost in round 150 of 250. The others must stop waiting for it in time to solve the
+    smaller problem.
+    """
     run = problems.run(generators(9, 9, 9, 9), cut=(3, 3, 150, 9999), rounds=250, tolerance=0, report_every=1)
     assert generators(9, 9, 9).error(run.x[:3]) < 1e-3
 
 
 def test_a_budget_that_needs_an_absent_node_gives_only_a_warning():
+    """While node 3 is away, the others have a capacity of 1.5 for a demand of 3."""
     run = solved(generators(0.5, 0.5, 0.5, 9), cut=(3, 3, 10, 110), report_every=1)
     assert "with only 3 nodes reachable, budget 0 cannot be met" in run.log
 
@@ -104,6 +112,7 @@ def test_large_units_are_not_taken_for_infeasibility(money, power):
 
 
 def test_contradictory_copies_are_never_reached():
+    """The two variables must be equal, but are confined to [0, 1] and [1.001, 2]."""
     sets = ([0], [1], ()), ([1.001], [2], [(0, 0, 0)])
     parts = [problems.Part(np.eye(1), np.zeros(1), np.eye(1), *rest) for rest in sets]
     assert problems.run(problems.Problem(parts, [(0, 1)], None)).ends == [ROUNDS] * 2

@@ -95,6 +95,10 @@ def test_a_wrong_penalty_gives_no_false_success(penalty):
 
 
 def test_a_solver_may_refuse_the_weights_of_the_search():
+    """The search for the ADMM penalty tries extreme weights. A local solver that rejects them must not
+    end the run.
+    """
+
     def solve(w, t):
         if not 1e-5 < w[0] < 1e5:
             raise ValueError("ill-conditioned")
@@ -104,7 +108,7 @@ def test_a_solver_may_refuse_the_weights_of_the_search():
 
 
 def follower(rank, wish, size=1.0):
-    """All nodes of a path must have the same x."""
+    """Return a node of a path whose x must equal its predecessor's. The solution is the mean wish, times `size`."""
     copies = [(k, rank - 1, k) for k in range(np.size(size)) if rank > 0]
     curvature = np.power(size, -2.0)
 

@@ -34,13 +34,16 @@ def test_a_game_in_which_a_node_owns_its_entries_is_refused(settings):
 
 
 def test_the_user_may_override_the_refusal():
-    """Four firms find their best responses. The rule then ignores the last one, wherever it is."""
+    """Four firms find their best responses. The robust aggregator then ignores the fifth, whatever its output."""
     q = play(firm, own_entries="allow", rounds=600)
     assert abs(COSTS - 100 + q.sum() + q)[:4].max() < 0.1
 
 
 def similar(attack=None, **constants):
-    """The operators are almost equal. The last entry is 0 at all honest nodes. Node 6 may attack."""
+    """Return the loop of a game with nearly equal operators, whose solution is near (3, -2, 0).
+
+    The operator's last entry is 0 at all honest nodes. Node 6 applies `attack` to its operator.
+    """
     rotation = np.array([[0.2, 1, 0], [-1, 0.2, 0], [0, 0, 0]])
 
     def player(swarm, i):
@@ -65,16 +68,19 @@ def test_similar_operators_are_protected_and_an_invented_entry_ends_only_its_sen
 
 @pytest.mark.parametrize("attack", [None, lambda g: -1e6 * g])
 def test_a_liar_cannot_falsify_the_estimate_of_the_constant(attack, caplog):
+    """The estimate is the honest operators' Lipschitz constant, sqrt(1 + 0.2^2), times the safety margin of 1.5."""
     assert abs(play(similar(attack), 7, rounds=600) - [3, -2, 0]).max() < 0.05
     assert "uses the estimate L = 1.53" in caplog.text
 
 
 def test_an_attacker_cannot_drive_a_bilinear_game_outwards():
+    """Three honest operators rotate around the solution (1, 1), and the fourth pushes away from it."""
     operators = [lambda x, b=b: b * np.array([x[1] - 1, 1 - x[0]]) for b in (0.7, 1, 1.3)] + [lambda x: 9 * (1 - x)]
     assert p2popt.solve_vi(operators, [0, 0], max_byzantine=1, rounds=500).x == pytest.approx([1, 1], abs=0.01)
 
 
 def test_a_constant_payoff_does_not_help_an_attacker(caplog):
+    """Adding 10 to all payoffs keeps the equilibrium at (0.4, 0.6) for both players. The seventh operator attacks."""
     payoffs = np.array([[2.0, -1], [-1, 1]]) + 10
     operators = [lambda x: np.r_[payoffs @ x[2:], -x[:2] @ payoffs]] * 6 + [lambda x: [1e3, -1e3, 1e3, -1e3]]
     layers = {"u": (2,), "v": (2,)}

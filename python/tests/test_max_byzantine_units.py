@@ -46,6 +46,9 @@ def test_a_bound_holds_in_the_new_variables(lower):
 
 
 def test_a_simplex_holds_in_the_new_variables():
+    """The targets add up to 1.6. The excess comes off the flattest entries: 0.5 from the last and 0.1 from the
+    second.
+    """
     jac = [lambda x: [1e6, 1, 1e-3] * (x - [0.2, 0.9, 0.5])] * 4
     assert minimize(jac, set="simplex") == pytest.approx([0.2, 0.8, 0], abs=1e-4)
 
@@ -73,6 +76,7 @@ def test_the_curvature_may_vanish_at_the_start():
 
 
 def test_a_checkpoint_keeps_its_model_if_the_hessians_change():
+    """The second run resumes in round 50 of 54, with 1e4 times the curvature and therefore another preconditioner."""
     states = {}
 
     def site(swarm, rank, factor):

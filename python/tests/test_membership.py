@@ -36,6 +36,7 @@ def test_nodes_have_different_amounts_of_data(method, topology):
 
 
 def test_a_second_training_does_not_join_the_first():
+    """Node 1 stays in the first training until node 0 has begun the second and logged that it is waiting."""
     waits = context.Event()
 
     def node(swarm):
@@ -61,6 +62,8 @@ def test_a_second_training_does_not_join_the_first():
 
 
 def test_a_pause_disconnects_no_node():
+    """Node 0 pauses for 3 s, which is three times the round timeout."""
+
     def node(swarm):
         model, optimizer = replica(swarm)
         train(model, optimizer, swarm.rank, range(2))
@@ -76,6 +79,7 @@ def test_a_pause_disconnects_no_node():
 
 @pytest.mark.parametrize("method, topology", [("sgd", "complete"), ("sgd", "star"), ("dgd", "path")])
 def test_a_mean_leaves_out_the_nodes_that_do_not_ask(method, topology):
+    """In step k, only the ranks k to 3 call `mean`, so they get (k + 3) / 2."""
     arrivals = context.Semaphore(0)
 
     def node(swarm):
@@ -154,6 +158,7 @@ def test_a_killed_node_returns_with_the_current_model(method, topology):
 
 
 def test_a_node_that_joins_gets_the_present_constants():
+    """A buffer changes from zeros to four ones after start-up. Node 2 must receive the ones when it rejoins."""
     changed, joined = context.Event(), context.Event()
 
     def node(swarm, late=False):

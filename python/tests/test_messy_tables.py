@@ -58,6 +58,9 @@ def test_optional_columns_do_not_empty_a_table():
 
 
 def test_the_gaps_of_several_columns_add_up():
+    """Keeping all three optional columns would lose 58 % of the 2000 rows. Keeping two loses 1 - 0.75^2, or about
+    875.
+    """
     write_loans(0.75)
     assert 750 < fit()[0].left_out < 1000
 

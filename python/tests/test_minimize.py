@@ -20,6 +20,8 @@ ROWS = np.array([[1.0, 2], [3, -8], [5, 0]])
 GRADIENTS = [lambda x, scale=1, row=row: [1, 30] * (x - scale * row) for row in ROWS]
 VALUES = [lambda x, scale=1, row=row: [0.5, 15] @ (x - scale * row) ** 2 for row in ROWS]
 PAIRS = [lambda *given, f=f, g=g: (f(*given), g(*given)) for f, g in zip(VALUES, GRADIENTS)]
+# The mean of VALUES is smallest at the mean row, (3, -2). Passing scale=2 doubles that point and quadruples this
+# minimum.
 LEAST = 4 / 3 + 280
 
 
@@ -81,6 +83,7 @@ def test_finite_differences_find_their_step_from_0(fun, best):
 
 
 def test_a_long_difference_does_not_see_a_distant_slope():
+    """The function is constant up to x = 5, so the initial point is already optimal."""
     assert p2popt.minimize([lambda x: np.pi + max(x[0] - 5, 0)], [1]).x == 1
 
 
@@ -256,7 +259,7 @@ def test_nodes_with_different_dimensions_refuse_each_other():
 
 
 def test_all_nodes_begin_at_the_start_of_node_0():
-    """The wells are at -1 and 1."""
+    """The objective has minima at -1 and 1, and only node 0 starts on the side of 1."""
 
     def node(swarm):
         return p2popt.minimize(None, [1.2 if swarm.rank == 0 else -1.4], jac=lambda x: x**3 - x, swarm=swarm).x

@@ -107,6 +107,7 @@ def test_predictions_agree_with_scipy(seed, tmp_path):
 
     rng = np.random.default_rng(seed)
     problem, (loss, penalty) = list(PROBLEMS.items())[seed % len(PROBLEMS)]
+    # `form` is either the short command line, FILE --label, or the value of the option `scale` in a full data spec.
     kind, form = rng.choice(["integer", "few", "far"]), rng.choice(["short", "short", "standard", "none"])
     dtype, batch, constraint = rng.choice(["f32", "f64"]), rng.choice([0, 8]), rng.choice([None] * 3 + list(SETS))
     is_network, is_scaled = problem.startswith(("mlp", "rvfl")), form != "none"

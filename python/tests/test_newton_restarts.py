@@ -1,4 +1,8 @@
-"""Newton restart points for variational inequalities and constrained problems, and the verdicts that use them."""
+"""Newton restart points for variational inequalities and constrained problems, and the verdicts that use them.
+
+In a Newton "attempt", the root of the convergence checks takes Newton steps with the summed Jacobian. If they
+converge, all nodes restart from the result.
+"""
 
 import logging
 import os
@@ -22,7 +26,7 @@ FORCES = 9.81 * np.cumsum(MASSES[::-1])[::-1]
 
 
 def contact(rank):
-    """In a resting stack, each contact carries the weight above it."""
+    """Return the operator of one contact in a stack of MASSES. At rest, each contact carries the weight above it."""
     gaps = np.eye(4) - np.eye(4, k=-1)
     return lambda x: np.eye(4)[rank] * (gaps @ (x @ gaps / MASSES - 9.81))
 
@@ -79,6 +83,9 @@ def test_an_operator_may_be_partly_or_nearly_flat_at_the_start(ridge, others):
 
 
 def project_on_total(total, **keywords):
+    """Project (-1, -2, 3) onto the set with x >= 0 and x[0] + x[1] = total, which is empty if the total
+    is negative.
+    """
     jac = [lambda x, c=np.array([-1.0, -2, 3]) + i - 1.5: x - c for i in range(4)]
     balance = optimize.LinearConstraint([[1, 1, 0]], total, total)
     return p2popt.minimize(
@@ -107,6 +114,9 @@ def least_squares(dim, independence, nodes=2):
 
 
 def fit(dim, independence, start=None, **keywords):
+    """Solve least_squares as a variational inequality, by adding an inactive constraint. Also return the exact
+    solution.
+    """
     jac, exact = least_squares(dim, independence, nodes=4)
     inactive = optimize.LinearConstraint(np.ones((1, dim)), -np.inf, 1000)
     start = np.zeros(dim) if start is None else start
@@ -163,7 +173,7 @@ def test_a_failed_attempt_allows_no_success(caplog):
 
 
 def run_program(folder, c, A, b):
-    """Returns the exit status of min c x with A x >= b and x >= 0, where row 0 is also given with the other sign."""
+    """Minimise c'x subject to A x >= b and x >= 0, with row 0 as an equality. Return the command's exit status."""
     A, b = np.r_[A, -np.array(A[:1])], np.r_[b, -b[0]]
     matrix = np.block([[np.zeros((len(c), len(c))), -A.T], [A, np.zeros((len(b), len(b)))]])
     np.savetxt(folder / "lp.csv", np.c_[matrix, np.r_[c, -b]], "%.10g", ",")
@@ -243,6 +253,7 @@ def test_a_loose_tolerance_saves_rounds():
 
 @pytest.mark.filterwarnings("ignore::p2popt.ToleranceWarning")
 def test_a_verdict_that_is_withheld_at_the_round_limit_is_explained(caplog):
+    """The round limit is just enough to meet the tolerance on the residual, but not to test for a hidden error."""
     operators, _ = least_squares(140, 1e-4)
     rounds = p2popt.solve_vi(operators, np.zeros(140), second_order="no").nit + 10
     assert not p2popt.solve_vi(operators, np.zeros(140), rounds=rounds).success
@@ -299,7 +310,10 @@ def test_a_trial_point_may_have_no_finite_operator(value):
 
 
 def solve_on_socket(swarm, dies):
-    """Only the probes for a Jacobian differ from the previous point in exactly two entries."""
+    """If `dies` is set, the node kills itself at the first probe for a Jacobian.
+
+    Only those probes differ from the previous point in exactly two entries.
+    """
     previous = np.zeros(4)
 
     def operator(x):

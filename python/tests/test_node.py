@@ -30,6 +30,7 @@ def test_nodes_find_the_mean_of_their_targets(dtype):
 @pytest.mark.parametrize("call", ["close", "disconnect"])
 @pytest.mark.slow
 def test_ctrl_c_ends_the_wait_for_the_last_messages(call):
+    """Node 1 is frozen, so node 0 cannot flush its large message when it closes. SIGALRM stands in for Ctrl-C."""
     connected, frozen, kept = context.Barrier(3), context.Event(), []
 
     def interrupted(function):
@@ -40,7 +41,7 @@ def test_ctrl_c_ends_the_wait_for_the_last_messages(call):
 
     def send(swarm):
         x, g = np.zeros(4_000_000), np.ones(4_000_000)  # a message is longer than the buffers of TCP
-        kept.append(node := p2popt.Node(swarm, x, g))  # the return must not close it
+        kept.append(node := p2popt.Node(swarm, x, g))  # keeps the node open after `send` returns
         node.next()
         connected.wait()
         if swarm.rank == 1:
@@ -59,7 +60,7 @@ def test_ctrl_c_ends_the_wait_for_the_last_messages(call):
 
 
 def test_a_callback_cannot_disconnect_its_node():
-    """A handler of a signal may also run within a callback."""
+    """A log handler makes the call here. In practice it could be a signal handler that runs during a callback."""
 
     def refusals(swarm):
         errors = []
@@ -154,6 +155,7 @@ def test_wrong_input(call, error, message):
 
 
 def orthogonalised(matrix):
+    """Apply Muon's five Newton-Schulz iterations to the singular values, and restore the matrix's norm."""
     left, values, right = np.linalg.svd(matrix, full_matrices=False)
     values /= np.linalg.norm(values)
     for _ in range(5):

@@ -61,6 +61,7 @@ def test_a_game_at_its_noise_floor_has_success():
 
 
 def loop(swarm, rank, rounds=np.inf, **keywords):
+    """Run a node with noisy gradients. Return x, and a checkpoint if the loop was cut short after `rounds`."""
     x, g, gradient = np.zeros(2), np.zeros(2), noisy(rank)
     with p2popt.Node(swarm, x, g, **keywords) as node:
         while node.next():

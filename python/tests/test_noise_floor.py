@@ -16,6 +16,7 @@ SOLUTION = np.array([1, -2, 3])
 
 
 def operators(matrix, noise, noisy=range(4)):
+    """Return four operators whose mean vanishes at SOLUTION. The ranks in `noisy` add Gaussian noise."""
     random = np.random.default_rng(0)
     return [
         lambda x, rank=rank: matrix @ (x - SOLUTION) + rank - 1.5 + (rank in noisy) * noise * random.normal(size=3)
@@ -91,7 +92,8 @@ def test_a_run_says_when_it_decides_that_gradients_are_stochastic(settings, warn
 
 
 def test_a_stall_names_its_likely_causes():
-    result = p2popt.minimize(None, [1, 2], jac=[lambda x: np.array([1, x[1]])] * 2, rounds=90)  # a ray, not yet shown
+    """The objective is unbounded along x[0], but 90 rounds are too few to diagnose that."""
+    result = p2popt.minimize(None, [1, 2], jac=[lambda x: np.array([1, x[1]])] * 2, rounds=90)
     assert not result.success and "may be nonsmooth" in result.message and "estimated" not in result.message
 
 
@@ -155,7 +157,11 @@ def assert_converged(verdict, x, best, accuracy=1e-6):
 
 @pytest.mark.parametrize("seed, label_noise", [(0, 100), (4, 1)])
 def test_a_start_at_the_optimum_of_one_site_keeps_its_precision(seed, label_noise):
-    """The difference of two gradients at site 0 exceeds 3.5e-4 of their norm with seed 0, and nearly does with 4."""
+    """At its own optimum, the gradient of site 0 is mostly rounding error, which must not be taken for minibatch
+    noise.
+
+    Two evaluations differ by more than the threshold, 3.5e-4 of their norm, with seed 0, and by a little less with 4.
+    """
     jac, own, pooled = regression(seed, label_noise)
     result = p2popt.minimize(None, own, jac=jac)
     assert_converged(result.verdict, result.x, pooled)
@@ -215,6 +221,10 @@ def test_a_run_without_a_test_at_start_up_may_begin_at_an_optimum(settings, opti
 
 @pytest.mark.parametrize("noise, probes", [(0, 0), (1e-15, 2)])
 def test_only_a_loop_with_noise_gets_a_probe_and_keeps_its_initial_point(noise, probes):
+    """The test for noise evaluates the start twice. Only if the results differ does it evaluate a nearby
+    point twice.
+    """
+
     def work(swarm, rank):
         x, g, rng, moves = np.ones(3), np.zeros(3), np.random.default_rng(rank), []
         with p2popt.Node(swarm, x, g) as node:

@@ -1,4 +1,7 @@
-"""Nonlinear minimisations whose Newton attempts need an accurate Hessian, many steps, or an early end."""
+"""Nonlinear minimisations whose Newton attempts need an accurate Hessian, many steps, or an early end.
+
+An attempt is a sequence of Newton steps at the root of the convergence checks, from whose result the nodes restart.
+"""
 
 import numpy as np
 import pytest
@@ -139,9 +142,8 @@ def test_a_singular_minimum_needs_no_dense_hessian():
 
 
 def test_a_nonlinear_operator_keeps_its_pattern():
-    """Only a search for the pattern moves exactly the first quarter of x.
-
-    A chain of quartic springs is too slow for the rounds alone, and its attempt needs dozens of Hessians.
+    """The sparsity pattern must be searched for only once, although this chain of quartic springs needs dozens of
+    Hessians. A search is recognised by its probe that moves exactly the first quarter of x.
     """
     best, searches, recent = np.random.default_rng(0).normal(size=256), [], []
 

@@ -27,6 +27,9 @@ def pulls(goal, slope=lambda u: u):
 
 @pytest.mark.parametrize("start", [NOW, 0])
 def test_four_jobs_keep_their_gaps(start):
+    """Consecutive jobs must be 600 s apart. All three gaps are active, and the mean time equals the mean
+    wish, 975.
+    """
     wish, best = NOW + np.array([900, 300, 1500, 1200]), NOW + np.array([75, 675, 1275, 1875])
     jobs = [partial(lambda i, x: np.eye(4)[i] * (x[i] - wish[i]), i) for i in range(4)]
     gaps = rows(np.diff(np.eye(4), axis=0), 600, np.inf)
@@ -90,6 +93,7 @@ def test_finite_differences_reach_a_solution_with_equal_entries():
 
 
 def test_an_offset_hides_no_contradiction():
+    """The rows demand x_0 - x_1 >= 1 and x_0 - x_1 <= 0, a conflict that is tiny compared with x."""
     apart = rows([[1, -1], [1, -1]], [1, -np.inf], [np.inf, 0])
     with pytest.warns(p2popt.ToleranceWarning, match="not converged"):
         result = p2popt.minimize(None, [NOW, NOW], jac=pulls(np.full(2, NOW)), constraints=apart, rounds=600)

@@ -1,4 +1,4 @@
-"""The one call of C and that of Python agree with scipy, on real sockets and in one process."""
+"""p2p_solve in C, and minimize and solve_vi in Python, agree with SciPy, both on real sockets and in one process."""
 
 import contextlib
 import dataclasses
@@ -174,6 +174,7 @@ def test_real_nodes_agree_with_scipy(make, call, tmp_path):
 
 
 def test_nodes_in_c_and_python_begin_at_the_start_of_node_0(tmp_path):
+    """The objective has minima at -1 and 1, and only node 0 starts on the side of 1."""
     wells = [Problem(lambda _, x: x**3 - x, np.array([start]), [1]) for start in (1.2, -1.4, -1.4)]
     with on_sockets(tmp_path / "swarm", [in_c, in_python, in_c], wells) as nodes:
         for node in nodes:

@@ -734,7 +734,7 @@ def test_a_copy_of_the_model_is_a_plain_module():
     model = network()
     optimizer = Optimizer(momentum(model), model, exact_swarm(2, rank=0))
     average = torch.optim.swa_utils.AveragedModel(model)
-    loss_of(average, 0, 0)  # It would wait for node 1.
+    loss_of(average, 0, 0)  # With the original's hooks, this would wait for node 1.
     torch.save([average.module, model], io.BytesIO())
 
 

@@ -1,4 +1,7 @@
-"""The default method of Optimizer: Adam, AdamW and SGD rest where the gradients of all sites cancel."""
+"""The default method of Optimizer: Adam, AdamW and SGD converge to where the gradients of all sites cancel.
+
+The method achieves this by adding a dual vector to each site's gradient. By default, a round has four steps.
+"""
 
 import contextlib
 import copy
@@ -20,7 +23,7 @@ import p2popt
 from p2popt.node import OptimiserArrays
 from p2popt.torch import DataParallel, Optimizer
 
-# The optimum of the sum is 7.5. The updates of Adam cancel near 0.
+# Each site has a parabola. Their sum is smallest at 9 * 10 / 12 = 7.5, but Adam's normalised updates cancel near 0.
 OPTIMA, CURVATURES = [0, 0, 0, 10], [1, 1, 1, 9]
 OPTIMUM_OF_THREE = 9 * 10 / (1 + 1 + 9)  # the curvature-weighted mean without one of the first three sites
 
@@ -70,7 +73,7 @@ def adam(model, _rank=0):
     return Adam(model.parameters(), 0.5)
 
 
-# ---- the point of rest
+# ---- the fixed point
 
 
 @pytest.mark.parametrize("topology", ["ring", "complete", "star"])
@@ -81,6 +84,8 @@ def test_adam_finds_the_optimum_on_non_iid_data(topology, caplog):
 
 @pytest.mark.parametrize("make, keys", [(adam, {"method": "cold"}), (lambda m, _: torch.optim.RMSprop(m, 0.1), {})])
 def test_a_named_method_and_other_optimizers_combine_updates_and_warn(make, keys, caplog):
+    """These cases average the optimizers' updates instead of correcting their gradients, so x stays far below 7.5."""
+
     def node(swarm, rank):
         model = point()
         optimizer = Optimizer(make(model, rank), model, swarm)
@@ -123,7 +128,11 @@ def test_warm_ups_from_zero_may_differ_between_neighbours():
 
 
 def test_each_chunk_of_a_long_vector_has_the_rates_of_its_layers():
-    """The first chunk ends within the second layer. Wrong rates would let its dual vector fade, or diverge."""
+    """The first chunk ends within the second layer. Wrong rates would let its dual vector fade, or diverge.
+
+    The two sites have the joint optimum 9 and an initial mean gradient of -45. The fast layer reaches 9, and the slow
+    one moves by about 25 * 1e-4 * 45 = 0.11.
+    """
 
     def node(swarm, rank):
         model = point(2**17, 2**18, 2**17)
@@ -137,7 +146,10 @@ def test_each_chunk_of_a_long_vector_has_the_rates_of_its_layers():
 
 
 def test_a_steep_fall_of_the_rate_keeps_the_duals_small():
-    """Adam would have the dual vector in its momentum."""
+    """A large dual vector would show in Adam's momentum, because it is added to the gradient.
+
+    The limit is twice the largest initial gradient, which is 9 * 10 / 8 per entry at the last site.
+    """
 
     def node(swarm, rank):
         model, largest = point(8), 0
@@ -215,7 +227,11 @@ def test_the_application_clips_and_accumulates_only_local_gradients(with_closure
 
 
 def test_parameters_without_a_gradient():
-    """Only the last site uses the first parameter, and all use the second one in every other step."""
+    """Only the last site uses the first parameter, which therefore goes to that site's optimum of 10.
+
+    All sites use the second in every other step, so it goes to 7.5. The unused third and the frozen fourth keep their
+    initial values, despite the weight decay.
+    """
 
     def node(swarm, rank):
         model = point(1, 1, 1, 1)
@@ -412,6 +428,8 @@ def test_a_loss_that_is_not_finite_is_no_success_after_a_resume(loss):
 
 
 def test_the_start_value_has_the_first_statistics():
+    """The initial loss must be evaluated with the initial batch-norm statistics, and not the trained ones."""
+
     def node(swarm, rank):
         model = network(norm=nn.BatchNorm1d)
         optimizer = Optimizer(AdamW(model.parameters(), 0.01), model, swarm, loss=lambda: loss_of(model, rank, 0))
@@ -428,6 +446,8 @@ def test_the_start_value_has_the_first_statistics():
 @pytest.mark.filterwarnings("ignore:.*no better than the initial point")
 @pytest.mark.parametrize("keys", [{}, {"rounds": 10}], ids=["in leave", "in step"])
 def test_a_loss_that_raises_leaves_the_common_model(keys):
+    """The final loss evaluation divides by zero at node 0. Both nodes train on the parabola whose optimum is 10."""
+
     def node(swarm, rank):
         model = point()
         optimizer = Optimizer(adam(model), model, swarm, loss=lambda: 1 / rank)
@@ -442,6 +462,10 @@ def test_a_loss_that_raises_leaves_the_common_model(keys):
 
 @pytest.mark.parametrize("error, waits", [(ValueError, False), (StopIteration, True)])
 def test_a_node_with_an_error_does_not_wait_for_the_others(error, waits):
+    """Node 0 raises in round 2, while the others train for 10 rounds. StopIteration counts as a normal end of its
+    data.
+    """
+
     def node(swarm, rank):
         model = point()
         optimizer = Optimizer(adam(model), model, swarm)
@@ -479,6 +503,9 @@ def test_a_lost_site_makes_the_result_partial():
 
 
 def test_a_node_that_returns_gets_the_second_moments():
+    """Node 2 is killed after 108 steps and restarts with a new AdamW. Four steps later, its step count must exceed
+    108, and its bias-corrected second moments must resemble those of node 1.
+    """
     simulation, moments = ring(compute=0.08), {}
 
     def life(swarm, rank, rounds):
@@ -506,7 +533,10 @@ def test_a_node_that_returns_gets_the_second_moments():
 
 
 def test_two_neighbours_that_return_together_keep_small_duals():
-    """The gradients are far below 1, which is the size of a node that has not yet sent its levels."""
+    """The gradients are far below 1, the magnitude assumed for a node that has not yet sent its gradient sizes.
+
+    The limit on Adam's momentum is twice the largest initial gradient.
+    """
     simulation, scale = ring(compute=0.08), 1e-6
 
     def life(swarm, rank, rounds):
@@ -546,7 +576,7 @@ def test_state_dict_resumes_bitwise(saved_at):
 
 
 def test_four_processes_train_on_a_ring_and_one_is_killed_and_restarted():
-    """The other nodes learn nothing without node 2, so the result does not depend on its time to start."""
+    """The learning rate is 0 while node 2 is away, so the result does not depend on how long it takes to restart."""
     killed, back = context.Event(), context.Value("i", 0)
 
     def node(swarm, is_restarted=False):
@@ -631,6 +661,9 @@ def test_one_swarm_serves_two_trainings():
 @pytest.mark.parametrize("shift", [0, 1])
 @pytest.mark.parametrize("kind", ["gossip", "diloco", "DataParallel"])
 def test_the_variance_is_that_of_the_pooled_rows(kind, shift, caplog):
+    """With `shift`, the sites have different means. The variance must include that spread, and a warning must
+    recommend GroupNorm.
+    """
     rows = 0.1 * torch.randn(4, 120, 16, 6, generator=torch.Generator().manual_seed(0))
     rows += shift * torch.arange(4.0)[:, None, None, None]
 

@@ -52,7 +52,9 @@ def progress(method):
 
 @pytest.mark.parametrize("method", METHODS)
 def test_an_accepted_method_lowers_the_loss(method):
-    """A method that sends 1 % of the entries, or that replaces the learning rate, has only begun after 40 steps."""
+    """The threshold is low because methods that send 1 % of the entries, or replace the learning rate,
+    start slowly.
+    """
     assert progress(method) is None or progress(method) > 0.02
 
 
@@ -62,6 +64,9 @@ def test_the_usual_methods_are_accepted():
 
 @pytest.mark.parametrize("method", ["ef-sgd", "liec-sgd"])
 def test_no_theorem_shortens_the_steps(method):
+    """The default must apply the optimizer's whole update, as step=1 does, and not a smaller step size from the
+    theory.
+    """
     assert progress(method) == progress(method + ":step=1") > 0.5 * progress("sgd")
 
 
@@ -79,7 +84,7 @@ def test_a_method_that_cannot_learn_from_updates_is_refused(method, reason):
 
 
 def slide(swarm, rank, steps=100, rate=0.01):
-    """Each step of the optimiser moves the only weight by the learning rate."""
+    """Return the only weight after `steps` steps that each add `rate` to it. With the defaults, plain SGD gives 1."""
     model = nn.ParameterList([torch.zeros(1)])
     optimizer = Optimizer(torch.optim.SGD(model.parameters(), rate), model, swarm)
     optimizer.connect()
@@ -108,6 +113,7 @@ def test_a_momentum_of_the_method_only_delays_the_updates(method):
     ["sgd", "adam", "lamb", "signsgd-mv", "signum", "demo", "onebit-adam", "sketched-ams", "diloco:outer=adam"],
 )
 def test_a_method_that_ignores_the_learning_rate_says_so(method, caplog):
+    """Doubling the learning rate doubles the move of sgd. Every method for which it does not must log the notice."""
     slow, fast = (on_a_fitting_graph(functools.partial(slide, steps=2, rate=rate), method)[0] for rate in (1, 2))
     assert (fast < 1.5 * slow or slow == 0) == (NOTICE in caplog.text) == (method != "sgd")
 

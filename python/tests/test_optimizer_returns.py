@@ -1,4 +1,6 @@
-"""A node of Optimizer returns with the right state, and at the price of about one model. All use the virtual clock."""
+"""A restarted node of Optimizer gets the right state, for about one model's worth of traffic. All runs
+are simulated.
+"""
 
 import contextlib
 import copy
@@ -15,13 +17,13 @@ from training import flat, momentum, network, train
 import p2popt
 from p2popt.torch import DataParallel, Optimizer
 
-MODEL = 4 * 100_000  # bytes, which need 8 s on the line
+MODEL = 4 * 100_000  # bytes, which take 8 s at 400 kbit/s
 SPARSE = "topk:k=1%+sign"
 SPARSELOCO = dict(method="sparseloco", topology="complete", compressor=SPARSE)
 
 
 def kill(sync):
-    """The simulator has no processes."""
+    """Imitate a crash, because simulated nodes have no process to kill."""
     if isinstance(sync, Optimizer):
         sync._connection.replica.node.suspend()
     else:
@@ -29,7 +31,7 @@ def kill(sync):
 
 
 class Swarm:
-    """Four nodes on slow lines. `models` has the weights of each node at the start of each round."""
+    """Four nodes on slow links. `models` holds a hash of each node's weights at the start of each round."""
 
     def __init__(self, wrapper=Optimizer, **keys):
         self.simulation = p2popt.simulate(4, bandwidth="400kbit", latency="30ms", compute="2s", **keys)
@@ -52,7 +54,9 @@ class Swarm:
         return sync
 
     def sent(self, returning):
-        """Return the bytes of all nodes, in models. A node that returns has other weights."""
+        """Return the total traffic in multiples of the model's size. The ranks in `returning` restart with other
+        weights.
+        """
 
         def node(swarm, rank):
             if rank in returning:
@@ -65,7 +69,9 @@ class Swarm:
         return sum(self.simulation.run(node)) / MODEL
 
     def has_one_model(self):
-        """Return True if all nodes were in the last round, and no gradient is from another model than the rest."""
+        """Return True if all nodes took part in the last round, and in each round all participants had
+        equal weights.
+        """
         rounds = [{models[round] for models in self.models if round in models} for round in range(24)]
         return all(23 in models for models in self.models) and all(len(models) <= 1 for models in rounds)
 
@@ -118,6 +124,10 @@ def small(method, topology, nodes=4):
 @pytest.mark.parametrize("method, topology", [("diloco", "complete"), ("cold", "ring")])
 @pytest.mark.parametrize("counts_itself", [False, True])
 def test_a_restarted_script_with_its_own_counter_is_warned(counts_itself, method, topology, caplog):
+    """A restarted script that counts 40 steps from 0, instead of reading optimizer.round, outlasts the
+    other nodes.
+    """
+
     def script(swarm, steps):
         model = network()
         optimizer = Optimizer(momentum(model), model, swarm)

@@ -56,6 +56,7 @@ class TrimmedMean(own.Aggregator, name="py-trimmed"):
 
 
 def compressor(**functions):
+    """Register a variant of TopK with these methods as "py-short", replacing the previous one."""
     return type("Short", (TopK,), {"__module__": __name__, **functions}, name="py-short")
 
 
@@ -87,6 +88,8 @@ def test_a_random_compressor_sends_no_indices_and_survives_failures():
 
 
 def test_shared_numbers_give_all_nodes_the_same_support():
+    """Three nodes draw 6 different supports in two rounds, or one per round if they share their random numbers."""
+
     def supports(spec):
         c = p2popt.Compressor(spec, 30)
         return len({tuple(c(np.ones(30), node=node, round=round)) for node in range(3) for round in range(2)})
@@ -98,6 +101,7 @@ def test_the_bytes_of_a_compressor_cross_the_sockets():
     settings = dict(topology="ring", method=f"cold:{GAINS}", compressor="py-topk:k=2", rounds=20)
     real, simulated = run(application, local_swarm(3, **settings)), p2popt.simulate(3, **settings).run(application)
     np.testing.assert_array_equal([x for x, _ in real], [x for x, _ in simulated])
+    # Each of the 20 rounds sends 2 entries, with an 8-bit index and a 64-bit value.
     assert [bits for _, bits in real] == [20 * 2 * (8 + 64)] * 3
 
 

@@ -38,7 +38,9 @@ class Cold(own.Method, name="py-cold", traits="prox"):
 
 
 class HeavyBall(own.Method, name="py-heavy-ball", traits="root"):
-    """Its state is an array of each node, a common array and a number."""
+    """A parameter-server method with three kinds of state: a private array, a replicated array and a replicated
+    number.
+    """
 
     step = 0.2
 
@@ -73,7 +75,9 @@ def test_a_method_with_a_root_gets_a_star():
 
 
 def redefine(round, start=lambda self, node: None, **options):
-    """The library has room for 32 names, so the short methods share one."""
+    """Register a method as "py-short", replacing the previous one, because the library accepts only 32
+    custom names.
+    """
     return type("Short", (own.Method,), {"start": start, "round": round, **options}, name="py-short")
 
 
@@ -247,6 +251,10 @@ def test_random_numbers_follow_the_seed():
 
 
 def test_each_gradient_has_a_new_minibatch_unless_the_method_asks_for_another():
+    """Each gradient is mapped to its first occurrence. x never moves, so the full gradient recurs in the second
+    round.
+    """
+
     async def look(self, node):
         for samples in "new", "same", "new", "all":
             found.append(tuple(await node.gradient(self.x, samples)))
@@ -383,6 +391,7 @@ def test_an_exception_ends_only_its_own_process():
         except LookupError as error:
             return traceback.extract_tb(error.__traceback__)[-1].name
 
+    # The nodes that finish return 2, the length of the result of `application`.
     assert run(node, local_swarm(3, method=failing_method([]), rounds=10)) == [2, 2, "faulty"]
 
 
@@ -393,6 +402,8 @@ def test_a_divergence_is_reported_as_for_a_built_in_method():
 
 @pytest.mark.parametrize("signals", [1, 2])
 def test_ctrl_c_waits_for_the_end_of_the_round_and_a_second_one_does_not(signals):
+    """x counts the completed rounds. One signal in round 2 lets all five complete, whereas two abort that round."""
+
     async def interrupted(self, node):
         await node.gradient(self.x)
         for _ in range(signals if node.round == 2 else 0):

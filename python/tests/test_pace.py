@@ -20,7 +20,8 @@ def optimum(weights):
 
 
 BEST = optimum([1, 1, 1])
-PULL = np.linalg.norm(optimum([4, 4, 1]) - BEST)  # of a plain mean of the models
+# The bias of a plain mean of the models, which would weight each node by its number of steps.
+PULL = np.linalg.norm(optimum([4, 4, 1]) - BEST)
 
 
 def gradient(x, rank):
@@ -75,6 +76,8 @@ def test_a_fixed_number_of_steps_shows_the_wait(in_a_mean):
 
 @pytest.mark.parametrize("compute, steps", [(0.125, 24), (0, 3)])
 def test_each_reported_step_takes_the_computing_time_of_the_simulation(compute, steps):
+    """Three rounds of 1 s hold 24 steps of 0.125 s. If steps take no time, each round has just one."""
+
     def work(swarm, _rank):
         node = p2popt.Node(swarm, np.zeros(3))
         while node.next():

@@ -14,7 +14,9 @@ ROUNDS, SEED, SYMBOLS = 24, 2, 64  # with fewer rounds, the start-up traffic wou
 
 
 def test_the_recipe_is_the_measured_training_with_a_quarter_of_a_bit():
-    """Real nodes run the text of the page. They must get the model of the benchmark that has made the table."""
+    """Real nodes run the code from the manual. They must end with the same model as the benchmark behind its table,
+    and send at most 0.25 bits per parameter and step.
+    """
     bench, page = runpy.run_path(str(SOURCE / "bench/training/language_model.py")), {}
     exec(tutorial("slow.py"), page)
     row, nodes = bench["ROWS"]["recipe"], bench["NODES"]

@@ -31,6 +31,7 @@ def true_error(x, x0, matrix, offsets, project):
 
 
 def largest_error(result, x0, matrix, offsets, project):
+    """Return the largest relative error over the possible honest sets: all covered sites, or all but one."""
     covered = offsets[list(result.verdict.covered)]
     sets = [covered, *itertools.combinations(covered, len(covered) - 1)]
     return max(true_error(result.x, x0, matrix, chosen, project) for chosen in sets)
@@ -78,13 +79,16 @@ def test_a_run_may_start_at_the_vertex_that_solves_it():
 
 
 def test_a_constant_operator_needs_a_bound():
+    """The operator's second entry is always -1, so a solution exists only if x[1] has an upper bound."""
     arguments = np.zeros(2), np.diag([1.0, 0]), [[-1, -1]] * SITES
     assert play(*arguments, bounds=[(0, 2), (0, 2)], rounds=100).success
     assert not play(*arguments, bounds=[(0, 2), (0, None)], rounds=100).success
 
 
 def hiding_site(push):
-    """Push in the rounds, and then report an operator that vanishes at the result."""
+    """Return a loop in which site 0 attacks with the constant operator `push` during the rounds, and then hides from
+    the final check with an operator that vanishes at the result.
+    """
 
     def player(swarm, rank):
         x, g = np.zeros(5), np.zeros(5)

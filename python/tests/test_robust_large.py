@@ -44,7 +44,9 @@ class Regression:
         return np.linalg.solve(a.T @ a, y @ a)
 
     def error(self, x, without=()):
-        """0 is the optimum, and 1 the best constant."""
+        """Return the excess loss on all sites but `without`, scaled so that the optimum has 0 and the best constant
+        1.
+        """
         a, y = self.pooled(without)
         loss, least = (np.mean((a @ point - y) ** 2) for point in (x, self.optimum(without)))
         return (loss - least) / (y.var() - least)
@@ -77,6 +79,7 @@ def test_an_easy_problem_skips_the_hessians(scale):
 
 @pytest.mark.parametrize("hard_sites", [1, 2])
 def test_easy_and_hard_sites_agree(hard_sites):
+    """Some sites have badly scaled columns and others do not, so they differ on whether Hessians are needed."""
     problem = Regression(130, sites=5)
     problem.a[:hard_sites, :, :3] *= 0.01
     result = problem.minimize(rounds=100)
@@ -127,7 +130,11 @@ def test_reconciled_models_stay_in_the_set_of_the_method():
 
 
 def test_an_estimate_that_is_still_growing_is_extrapolated():
-    """Each level reaches only a little further along a chain of springs. The last entry provides the spread."""
+    """With 101 variables the check uses full Hessians. With 130 it grows a subspace, which reaches only a little
+    further along this chain of springs with each iteration.
+
+    The sites disagree about the last entry, because the error is measured relative to their disagreement.
+    """
 
     def estimate(dim):
         springs = np.eye(dim)

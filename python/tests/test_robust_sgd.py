@@ -43,7 +43,10 @@ def test_a_constant_attacker_does_not_ruin_a_network(dtype):
 
 @pytest.mark.parametrize("method", ["byz-ef21", "robust-choco"])
 def test_a_resumed_run_continues_with_the_same_pull(method):
-    """The minimum jumps back to the initial point, so the pull is on when the states are saved."""
+    """Robust SGD adds a "pull", a weight decay towards the initial point, while the honest gradients lead back to it.
+
+    The minimum jumps back to that point in round 280, so the pull is active in the checkpoints of round 300.
+    """
     states = {}
 
     def site(swarm, rank):

@@ -24,6 +24,7 @@ def pooled_fit(sites):
 
 
 def test_the_rounds_alone_fit_raw_units():
+    """With tolerance=0 there is no final refit. The label noise alone gives a mean squared error of about 1."""
     result = p2popt.minimize(None, np.zeros(4), jac=gradients(sites := raw_sites()), rounds=100, tolerance=0, **TORUS)
     assert result.verdict.proof == "given" and np.mean([(a @ result.x - y) ** 2 for a, y in sites]) < 1.2
 
@@ -37,6 +38,7 @@ def test_an_active_bound(dtype):
 
 
 def test_a_simplex():
+    """The mean centre is (0.4, 1, -1), whose projection onto the simplex is (0.2, 0.8, 0)."""
     centres = [0.4, 1, -1] + np.outer(np.linspace(-0.1, 0.1, 9), [1, -1, 1])
     jac = [lambda x, c=c: x - c for c in centres]
     result = p2popt.minimize(None, np.ones(3) / 3, jac=jac, set="simplex", rounds=60, **TORUS)

@@ -1,4 +1,8 @@
-"""A run with max_byzantine succeeds if its model is good, which may take a final refit."""
+"""A run with max_byzantine succeeds if its model is good, which may take a final refit.
+
+The refit solves for the optimum from the statistics that the sites publish after the last round. The "spread" of the
+sites is the excess loss of a model that a typical site fits alone.
+"""
 
 import numpy as np
 import pytest
@@ -54,6 +58,7 @@ def test_a_convex_loss_may_rise_a_little_from_a_warm_start(has_values):
 
 
 def test_a_huge_initial_loss_does_not_flatter_the_result():
+    """One step from 60 to about 10 removes nearly all of the initial loss, yet ends far from the minimum at 0."""
     fun, jac = lambda x: np.cosh(x[0]), np.sinh
     with pytest.warns(p2popt.ToleranceWarning):
         method = f"byz-ef21:momentum=0,step={500 / np.sinh(60)}"
@@ -130,7 +135,11 @@ def test_a_node_with_a_nan_gradient_is_one_of_the_faults(settings):
 
 
 def test_the_estimate_covers_a_steep_site_that_attracts_the_refit():
-    """The site forges nothing. Its harm is far above that of losing a site, but below 3 f / (n - 2 f) spreads."""
+    """The ninth site has 270 times the usual curvature, and reports it truthfully.
+
+    It causes far more error than losing an honest site would, but less than the accepted 3 f / (n - 2 f) = 3 / 7
+    times the spread, for n = 9 sites of which f = 1 may be faulty.
+    """
     honest = 5 + np.random.default_rng(9).normal(size=(8, 10))
     best = honest.mean(0)
     distances = ((honest - best) ** 2).sum(1)
@@ -143,6 +152,7 @@ def test_the_estimate_covers_a_steep_site_that_attracts_the_refit():
 
 
 def test_the_bound_covers_a_site_whose_long_rows_set_a_coefficient():
+    """The last site's first feature is 40 times larger than usual, so it moves that coefficient by almost 0.18."""
     random = np.random.default_rng(2)
     X = random.normal(size=(16 * 40, 10))
     y = X[:, 1:].sum(1) / 2 + random.normal(size=len(X))

@@ -1,4 +1,7 @@
-"""Swarms with seats, and services."""
+"""Dynamic membership and continuous mode.
+
+A "seat" is a rank that a new member can take in a running swarm. A "service" is a run with rounds="never".
+"""
 
 import concurrent.futures
 import queue
@@ -38,12 +41,18 @@ def await_value(members, value):
 
 
 def remove_before_a_mean(node):
-    """The next session of the node begins only after this gradient."""
+    """Removing a member restarts the node's session, but only after the current gradient, so `mean` must
+    still work.
+    """
     node.remove(1)
     assert node.mean([4], quiet=True) == [4]
 
 
 def test_an_application_fills_and_empties_a_seat():
+    """The optimum is the curvature-weighted mean of the members' targets.
+
+    That is (0 + 6) / 2 at first, (0 + 6 + 4 * 9) / 6 once a third has joined, and (0 + 4 * 9) / 5 without the second.
+    """
     tickets, members, seen = queue.Queue(), [], []
     ticket = lambda: tickets.get(timeout=PATIENCE)
     here = dict(host="127.0.0.1", approve=True, send=tickets.put)
@@ -75,7 +84,11 @@ def test_an_application_fills_and_empties_a_seat():
 
 
 def test_a_new_member_gets_the_sketch():
-    """Above 512 entries, only a sketch removes the steep direction. The scales alone need thousands of rounds."""
+    """Above 512 entries, only a low-rank sketch of the Hessian removes the steep direction.
+
+    A diagonal preconditioner alone would need thousands of rounds, so the limit of 2000 shows that the sketch is
+    used.
+    """
     dim, tickets, rounds = 600, queue.Queue(), {}
     here = dict(host="127.0.0.1", approve=True, send=tickets.put)
     wave, nodes, shown = np.cos(np.arange(dim)), [], {}
@@ -148,6 +161,11 @@ def test_a_service_follows_an_objective_that_changes_in_each_round():
 
 
 def test_a_service_starts_again_from_its_state_folder(tmp_path):
+    """Each run starts from the last saved model. The optimum is 3 with four members, and 1 with the first two.
+
+    Saving a model requires a majority, so the third run starts from 3 again.
+    """
+
     def site(swarm, rank, present):
         x, g, points = np.zeros(1), np.zeros(1), []
         if rank >= present:
@@ -158,7 +176,7 @@ def test_a_service_starts_again_from_its_state_folder(tmp_path):
                 g[:] = x - 2 * rank
         return points[0], points[-1]
 
-    for present, first, last in (4, 0, 3), (2, 3, 1), (4, 3, 3):  # half of the members replace no model
+    for present, first, last in (4, 0, 3), (2, 3, 1), (4, 3, 3):
         with p2popt.simulate(4, rounds="never", topology="complete", compute="1s") as sim:
             assert sim.run(lambda swarm, rank: site(swarm, rank, present))[0] == pytest.approx(
                 (first, last), abs=1e-5
@@ -166,6 +184,8 @@ def test_a_service_starts_again_from_its_state_folder(tmp_path):
 
 
 def test_a_service_returns_to_its_first_point_after_a_divergence():
+    """Node 0 causes a divergence after round 100. The loop ends when the restart resets the round counter."""
+
     def site(swarm, rank):
         x, g, spoils, last = np.full(1, 7.0), np.zeros(1), rank == 0, 0
         with p2popt.Node(swarm, x, g, smoothness=1, convexity=1) as node:
@@ -179,6 +199,11 @@ def test_a_service_returns_to_its_first_point_after_a_divergence():
 
 
 def test_a_drifting_service_takes_only_one_stall_for_the_effect_of_a_divergence():
+    """The nodes restart twice: after the divergence, and after the first stall that follows it.
+
+    The optimum keeps moving, so later stalls are to be expected and must cause no further restarts.
+    """
+
     def site(swarm, rank):
         x, g, last, rounds, restarts = np.zeros(1), np.zeros(1), 0, 0, 0
         with p2popt.Node(swarm, x, g, smoothness=1, convexity=0.01) as node:

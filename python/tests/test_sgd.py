@@ -20,7 +20,7 @@ WITH_ONES = np.c_[A, np.ones(1600)]
 
 
 def error_of(x, rows=WITH_ONES):
-    """In units of the noise of the labels."""
+    """Return the RMS error on the labels FAR. Their noise has variance 1, so the best model gives about 1."""
     return np.sqrt(np.mean((rows @ x - FAR) ** 2))
 
 
@@ -96,6 +96,10 @@ def test_a_large_penalty_may_give_a_constant(problem):
 
 
 def minimize(labels, nodes, start=0, has_loss=True, **settings):
+    """Solve least squares with minibatch gradients. The rows are sorted by label, so the sites are
+    strongly non-IID.
+    """
+
     def functions(rows, rng):
         def gradient(x):
             k = rng.choice(rows, 16)
@@ -151,6 +155,7 @@ def test_an_all_zero_column_under_a_penalty_is_not_steep():
 
 @pytest.mark.parametrize("slow", [0, 1])
 def test_a_drifting_entry_is_found_at_any_place(slow):
+    """One of 1024 entries is far from its solution and moves slowly. The check must notice, whatever its index."""
     slopes, solution = np.ones(1024), np.ones(1024)
     slopes[slow], solution[slow] = 1e-3, 100
 
@@ -164,6 +169,8 @@ def test_a_drifting_entry_is_found_at_any_place(slow):
 
 @pytest.mark.parametrize("slow", [0, 1])
 def test_a_travelling_entry_is_found_at_any_place(slow):
+    """Only one of 1024 entries moves, and it is still far from 100. The check must notice, whatever its index."""
+
     def gradient(rng):
         return lambda x: np.eye(1, x.size, slow)[0] * (x[slow] - 100 + rng.normal())
 
@@ -175,7 +182,9 @@ def test_a_travelling_entry_is_found_at_any_place(slow):
 
 @pytest.mark.slow
 def test_a_network_on_16_sorted_sites():
-    """Fashion in 7 x 7 pixels. Adam on the pooled rows reaches 83.7 %."""
+    """Fashion-MNIST, reduced to 7 x 7 pixels. The limit is four points below the 83.7 % of Adam on the
+    pooled rows.
+    """
     pytest.importorskip("pandas")
     rows = np.random.default_rng(0).permutation(np.loadtxt(FASHION, delimiter=","))
     labels, pixels = rows[:, 0], rows[:, 1:].reshape(-1, 7, 4, 7, 4).mean((2, 4)).reshape(-1, 49)
@@ -223,6 +232,7 @@ def test_a_run_that_ends_above_its_start_fails(method, options):
 
 @pytest.mark.parametrize("method", ["acold", "dgd:step=0.05", "sgd:step=0.05"])
 def test_a_warm_start_at_the_optimum_succeeds(method):
+    """Minibatch noise raises the loss slightly above its minimum, which must not count as a failure."""
     result = minimize_iid(np.linalg.lstsq(A, SCORES / 4 + NOISE, rcond=None)[0], method=method, rounds=100)[0]
     assert result.success and result.verdict.value > result.verdict.start_value
 

@@ -11,7 +11,7 @@ from numpy.testing import assert_allclose
 import p2popt
 
 LOCAL = ["diloco", "sparseloco:up=topk:k=50%", "streaming-diloco", "noloco"]
-WITH_HEADERS = 1 + 78 / 1448  # of TCP/IP
+WITH_HEADERS = 1 + 78 / 1448  # each TCP segment of 1448 bytes has 78 bytes of overhead
 
 
 def descend(swarm, rank):
@@ -37,6 +37,7 @@ def test_slow_links_do_not_change_the_result(topology):
 
 
 def test_the_clock_counts_bytes_latency_and_computing():
+    """There are 20 rounds. The vector of 10000 doubles has 640 kbit, so it takes 1 s at 640 kbit/s."""
     assert seconds_of("diloco", bandwidth="640kbit") == pytest.approx(20 * WITH_HEADERS, rel=0.02)
     assert seconds_of("diloco", compute=30) == pytest.approx(600)
     assert 2 < seconds_of("diloco", latency="100ms") < 3
@@ -56,6 +57,7 @@ def test_a_wrong_quantity_is_refused(name, value):
 
 
 def test_a_fragment_travels_during_the_local_steps():
+    """Each of the 20 rounds computes for 1 s and sends a quarter of the 640 kbit vector, which takes 0.8 s."""
     links = dict(bandwidth="200kbit", compute=1)
     assert seconds_of("streaming-diloco", **links) == pytest.approx(20, rel=0.02)
     assert seconds_of("streaming-diloco:overlap=0", **links) == pytest.approx(20 + 16 * WITH_HEADERS, rel=0.02)

@@ -98,7 +98,11 @@ def exact_excess(X, y, l2, l1, x):
     ],
 )
 def test_the_bound_includes_the_rounding_of_the_gradient(l2, l1, rows, method):
-    """With two rows per node, a lasso of two features has no mu, and uses its duality gap, which needs more digits."""
+    """Labels near 1e12 make the rounding errors of the gradient significant, and the bound must still hold.
+
+    With two rows per node, a lasso of two features is not strongly convex. Its bound is then the duality gap, which
+    needs more digits, so its labels are smaller.
+    """
     for seed in range(8):
         random = np.random.default_rng(seed)
         X = random.normal(size=(rows, 1 + seed % 2))

@@ -1,4 +1,8 @@
-"""Large sparse problems, which need a Newton attempt with a sparse Jacobian or Hessian."""
+"""Large sparse problems, which need a Newton attempt with a sparse Jacobian or Hessian.
+
+In an attempt, the nodes find the sparsity pattern and measure the matrix, and the root of the convergence checks
+takes Newton steps. All nodes then restart from its result.
+"""
 
 import numpy as np
 import pytest

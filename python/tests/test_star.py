@@ -17,7 +17,9 @@ from p2popt.torch import Optimizer
 
 @pytest.fixture(autouse=True)
 def deadline(monkeypatch):
-    """A deadlock fails the test. Signs of life would keep the simulation running for ever."""
+    """Fail the test on a deadlock, in which keep-alive messages would otherwise keep the simulation
+    running for ever.
+    """
     wait = _Scheduler.wait
 
     def limited(self):
@@ -53,7 +55,10 @@ def train_and_leave(simulation, steps, norm=nn.BatchNorm1d):
 @pytest.mark.parametrize("skips", [0, 1, 2])
 @pytest.mark.parametrize("late", [0, 3])
 def test_means_continue_when_workers_return_in_different_rounds(skips, late):
-    """The centre restarts while the workers compute, and leaves out its first means."""
+    """The centre restarts while the workers compute, and then skips `skips` calls of `mean`.
+
+    The last mean must again include all four ranks, and nobody may have waited for the round timeout of 100 s.
+    """
     simulation = simulate(4, "star", round_timeout=100)
 
     def work(swarm, rank):
@@ -125,6 +130,9 @@ def test_the_centre_ends_with_the_model_of_the_last_node(steps, method, norm):
     "method, compressor", [("sgd", "identity"), ("diloco", "identity"), ("sparseloco", "topk:k=10%")]
 )
 def test_a_centre_without_data_does_not_count(method, compressor):
+    """Node 0 leaves after two steps. As the centre of a star it must keep relaying, but without weight in the mean,
+    so the result equals that on a complete graph.
+    """
     star, complete = (
         list(train_and_leave(simulate(3, topology, method, compressor=compressor), (2, 6, 6)))[1][1]
         for topology in ("star", "complete")
@@ -191,7 +199,10 @@ def test_a_restarted_node_does_not_wait_for_a_node_that_left_before(aggregator):
 
 @pytest.mark.parametrize("delay", [0.4, 1, 1.5])
 def test_a_node_that_has_just_joined_knows_the_age_of_its_model(delay):
-    """Two nodes restart. The second one has an old checkpoint, and may get its model from the first one."""
+    """Nodes 0 and 2 restart in round 40. Node 2 has a checkpoint from round 2, and may get its model from node 0.
+
+    x grows by 1 per round, so a value far below 40 would show that a stale model was used.
+    """
     simulation = simulate(3, "complete", "choco", latency=0.2, compute=0.5)
 
     def work(swarm, rank):

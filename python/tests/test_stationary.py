@@ -15,7 +15,7 @@ pytestmark = pytest.mark.filterwarnings("ignore::p2popt.ToleranceWarning")
 
 NODES = 4
 
-# ---- the Newton step at a stationary point
+# ---- the stationarity test, which probes the gradient near a point to estimate the Newton step
 
 POINTS = np.random.default_rng(0).uniform(-1, 1, 200)
 LEGENDRE, POWERS = np.polynomial.legendre.legvander(POINTS, 6), np.vander(2.5 + POINTS / 2, 7)
@@ -28,7 +28,7 @@ def polynomial_gradient(rank, w, values=VALUES):
 
 
 def excess_loss(w, values=VALUES):
-    """The Legendre basis spans the same polynomials, and is well conditioned."""
+    """Return the relative excess loss. The minimum is computed in the Legendre basis, which is well conditioned."""
     return np.sum((POWERS @ w - values) ** 2) / np.linalg.lstsq(LEGENDRE, values, rcond=None)[1][0] - 1
 
 
@@ -52,7 +52,10 @@ def run_loop(swarm, gradient, dim, acts_in=None, action=None, state=None):
 
 
 def rounds_with_probes(results):
-    """A probe is a new point that all nodes evaluate. The other points of a check come with many more requests."""
+    """Return the rounds in which all nodes evaluated one new common point in addition to their own iterate.
+
+    These are the probes of the stationarity test. Other parts of a check request many more points per round.
+    """
     seen, rounds = set(), []
     for number, points in results[0][2].items():
         common = set.intersection(*(set(requests.get(number, ())) for *_, requests in results))
@@ -72,14 +75,18 @@ def fit_polynomial(swarm, rank, *arguments, **keywords):
 
 @pytest.fixture(scope="module")
 def probes():
-    """The first probes refute the point at which the gradient has first vanished."""
+    """The rounds with probes in an undisturbed run. The first ones reject a point whose gradient is misleadingly
+    small.
+    """
     return rounds_with_probes(simulate().run(fit_polynomial))
 
 
 @pytest.mark.parametrize("victim", [0, 2])
 @pytest.mark.slow
 def test_a_node_may_fail_during_the_probes(victim, probes):
-    """Node 0 is the root, so another node takes over."""
+    """The victim restarts at the first probe. If it is node 0, another node must take over as the root
+    of the checks.
+    """
     simulation = simulate()
 
     def work(swarm, rank):
@@ -109,7 +116,9 @@ def test_a_run_resumes_from_a_checkpoint_during_the_probes(probes):
 
 @pytest.mark.slow
 def test_new_data_during_the_probes_give_no_verdict(probes):
-    """The last probe belongs to a test that passes."""
+    """The labels change just after the last probe of a test that would have passed. The result must fit
+    the new ones.
+    """
 
     def work(swarm, rank):
         values = VALUES.copy()
@@ -133,13 +142,19 @@ def campaign():
 
 @pytest.mark.slow
 def test_a_short_step_continues_down_to_the_noise(campaign):
-    """A grid of springs in f32. The force along its flat direction emerges only below a negligible residual."""
+    """This seed gives a grid of springs in f32, whose force along a flat direction shows only at a tiny residual.
+
+    The run may fail, as "lost" or "unsolved", but must not report success at a wrong point.
+    """
     assert campaign["judge"](700467)[0] in ("solved", "lost", "unsolved")
 
 
 @pytest.mark.parametrize("second_order", ["auto", "no"])
 def test_a_failed_attempt_is_followed_by_probes(second_order, caplog):
-    """The Hessian is dense, so the attempt is refused. Only after a probe is the result evaluated again."""
+    """The Hessian is dense, so the sparse Newton attempt is refused and the stationarity test must probe instead.
+
+    A second evaluation at the result shows that it has done so.
+    """
     dim, random, points = 300, np.random.default_rng(0), []
     basis = np.linalg.qr(random.normal(size=(dim, dim)))[0]
     hessian, best = basis * np.geomspace(0.003, 1, dim) @ basis.T, random.normal(size=dim)
@@ -236,7 +251,7 @@ def test_an_unconverged_run_returns_no_point_that_has_overshot(rounds):
 
 
 def test_a_short_smooth_run_returns_its_iterate():
-    """The last check before round 30 has seen only the first few rounds."""
+    """The last check before round 30 evaluated a much earlier point, so the final iterate is the better result."""
     result = fit(lambda r: r, 30)
     assert not result.success
     assert_allclose(result.x, np.linalg.lstsq(ROWS, LABELS, rcond=None)[0], atol=0.05)

@@ -90,6 +90,9 @@ def test_all_interfaces_follow_the_table_of_endings(ending, outcome, success, ch
     ],
 )
 def test_the_pooled_optimum_counts_as_a_check(settings, status, tmp_path):
+    """These methods have no stopping criterion, but the command compares their result with the optimum
+    of all rows.
+    """
     found, verdict, summary = in_command(tmp_path, **settings)
     assert (found, verdict["measure"]) == (status, "pooled") and "not checked" not in summary
 
@@ -135,6 +138,7 @@ def test_a_loop_with_a_named_method_gets_one_request_per_round(settings, success
     "settings", [dict(max_byzantine=1), dict(max_byzantine=1, batch=1), dict(aggregator="median")]
 )
 def test_a_noisy_robust_vi_is_no_training_run(settings):
+    """x[1] is still far from its solution near 52. Unlike a training run, this one must not succeed unchecked."""
     random = np.random.default_rng(0)
     operators = [lambda x, c=c: [1, 1e-3] * (x - c - [0, 50]) + 0.3 * random.normal(size=2) for c in range(5)]
     result = p2popt.solve_vi(operators, np.ones(2), rounds=200, step=0.1, **settings)

@@ -58,6 +58,7 @@ def test_a_regression_network_refuses_text_labels():
     ],
 )
 def test_bounds_are_in_the_units_of_the_file(method, slope, bound):
+    """`slope` is the true coefficient of column b, and `bound` the bound at which it must end, if any."""
     write(labels := -50 + X @ [0.5, slope, 0.6] + 0.1 * NOISE)
     run = tool(f"{RUN} --json --method {method}")
     assert run.returncode == 0 and json.loads(run.stdout)["verdict"]["outcome"] == "converged"

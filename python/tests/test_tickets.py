@@ -46,6 +46,9 @@ def test_three_sites_train_twice(pool):
 
 
 def test_both_sides_decide(pool, capsys):
+    """The first three attempts fail: the inviter rejects the guest, the guest's `agree` returns None,
+    and it raises.
+    """
     codes, offers = [], []
     inviter, ticket = invite(pool, 2, approve=lambda name, code: codes.append(code) or name != "thief", seed=7)
     with pytest.raises(p2popt.Refused, match="has not approved"):

@@ -20,6 +20,7 @@ def test_geometric_joins_the_positions_within_range(axes, tmp_path):
     graph = Topology(f"geometric:range=45,file={tmp_path}/places", 60).to_networkx()
     distances = np.linalg.norm(places[:, None] - places, axis=2)
     assert sorted(graph.edges) == [(u, v) for u, v in np.argwhere(distances <= 45) if u < v]
+    # Without a range, the graph uses the smallest that connects it: the longest edge of a minimum spanning tree.
     least = nx.minimum_spanning_tree(nx.from_numpy_array(distances))
     graph = Topology(f"geometric:file={tmp_path}/places", 60).to_networkx()
     assert max(distances[edge] for edge in graph.edges) == max(distances[edge] for edge in least.edges)
@@ -74,6 +75,7 @@ def test_a_topology_can_be_pickled():
 
 
 def test_a_forked_child_leaves_the_file_of_its_parent():
+    """The spec names a temporary file, which the child must not delete when it collects its copy of the topology."""
     topologies = [Topology("path", 3)]
     spec = topologies[0].spec
     with Process(lambda: (topologies.clear(), gc.collect())) as child:
