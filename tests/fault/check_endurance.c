@@ -18,7 +18,10 @@ static const double goal = 1e-8 /* f - f* */, pace = 0.002 /* seconds */;
 static int at_length;
 static crowd c;
 
-/* Ends by itself, and not while somebody is absent. So a timeout that expires early only delays the end. */
+/*
+ * With a tolerance, these runs end by themselves, but not while a node is absent. A spurious timeout therefore only
+ * delays the end.
+ */
 #define KEYS(...)                                                                                                    \
     ((const char *const[]){ "rounds=4000000000", "return-timeout=3600", "round-timeout=0.5", "max-round-timeout=2",  \
                             __VA_ARGS__, NULL })
@@ -45,9 +48,11 @@ end(p2p_end expected)
     crowd_finish(&c);
 }
 
-/* ---- again and again */
+/* ---- repeated faults */
 
-/* In any order within SPREAD seconds. Two swarms would not come to the optimum of all. */
+/*
+ * The nodes start in random order within SPREAD seconds. If they formed separate swarms, they would miss the optimum.
+ */
 START_TEST(nodes_gather)
 {
     p2p_random random = p2p_random_open((uint64_t)_i, 0, 0, P2P_STREAM_CHANNEL);
@@ -70,6 +75,7 @@ START_TEST(nodes_gather)
 }
 END_TEST
 
+/* In the long form, the other nodes' memory may grow by at most SLACK during the second half of the kills. */
 START_TEST(a_node_is_killed_many_times)
 {
     const int kills = at_length ? KILLS : FEW;
@@ -94,7 +100,7 @@ START_TEST(a_node_is_killed_many_times)
 }
 END_TEST
 
-/* ---- for long */
+/* ---- long faults */
 
 /* All nodes follow its pace, and none counts it as failed. */
 START_TEST(a_node_is_slow)
@@ -121,7 +127,7 @@ START_TEST(a_node_is_stopped)
 }
 END_TEST
 
-/* Rows 0 and 1 of the torus against rows 2 and 3. */
+/* A partition separates rows 0 and 1 of the torus from rows 2 and 3. */
 START_TEST(a_torus_is_parted)
 {
     begin(16, KEYS("tolerance=1e-12", "topology=torus:rows=4,cols=4"));

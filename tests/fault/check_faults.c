@@ -1,8 +1,8 @@
 /*
- * What networks do, done to swarms of processes through a relay. Each swarm must end where one that nothing happened
- * to would: at the optimum of all its nodes, without a hang, a leak or a riddle in its log.
+ * Network faults in a ring of real processes (a "crowd"), injected by a relay that forwards all their connections.
+ * Each swarm must still reach the optimum of all its nodes, without a hang or a leak.
  *
- * FAULT_SEEDS=N runs N drawn schedules for each method too (make check-faults).
+ * FAULT_SEEDS=N also runs N random fault schedules for each method (make check-faults).
  */
 #include "processes.h"
 
@@ -39,8 +39,8 @@ end_whole(double distance)
 /* ---- every fault once, each on another edge of one swarm */
 
 static const struct {
-    relay_order order;
-    const char *said; /* the fault lasts until this is in the log; NULL: for its own duration */
+    relay_order order; /* from, to, fault, amount (see relay.h), seconds */
+    const char *said;  /* the fault lasts until this is in the log; NULL: for its own duration */
 } single[] = {
     { { 0, 1, RELAY_DELAY, 0.02, 0.2 }, NULL },
     { { 1, 2, RELAY_THROTTLE, 20000, 0.2 }, NULL },
@@ -64,7 +64,7 @@ START_TEST(edges_recover)
 }
 END_TEST
 
-/* Two halves of a ring for longer than anybody waits: two swarms, then one. */
+/* Two links stall until the ring has split into halves, which must merge again afterwards. */
 START_TEST(a_partition_heals)
 {
     begin(1, KEYS("rounds=4000000000", "round-timeout=0.5"));
@@ -76,7 +76,10 @@ START_TEST(a_partition_heals)
 }
 END_TEST
 
-/* The link stalls until the other edges have done further rounds. At last it is cut, so that messages are lost. */
+/*
+ * Link 0-1 stalls four times for 100 rounds, which must proceed without a timeout. It is then cut twice, so that
+ * messages are lost.
+ */
 START_TEST(a_swarm_that_skips_stragglers_survives_a_flapping_link)
 {
     begin(1, KEYS("rounds=4000000000", "report-every=10", "straggler-timeout=auto", "method=acold"));
@@ -95,11 +98,11 @@ START_TEST(a_swarm_that_skips_stragglers_survives_a_flapping_link)
 }
 END_TEST
 
-/* ---- drawn schedules */
+/* ---- random schedules */
 
 static const struct {
     const char *method, *compressor;
-    double distance;
+    double distance; /* allowed from the optimum; loose for the inexact methods */
 } settings[] = {
     { "method=cold", "compressor=qinf:bits=2", 1e-5 },    { "method=lead", "compressor=qinf:bits=2", 1e-5 },
     { "method=dgd:order=atc", "compressor=identity", 1 }, { "method=choco", "compressor=topk:k=50%", 1 },

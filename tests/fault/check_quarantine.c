@@ -1,6 +1,7 @@
 /*
- * One node of eight sends what no honest node would. The others name it once each, quarantine it, and end at the
- * optimum of their own; what it makes its neighbours hold stays within the bound of doc/SECURITY.md.
+ * In a ring of eight processes, node 3 sends invalid messages from round FROM on. Its two neighbours must each
+ * quarantine it once, and the honest nodes must reach the optimum of their own data. The memory that the attack costs
+ * its neighbours is bounded; see doc/SECURITY.md.
  */
 #include "processes.h"
 
@@ -61,6 +62,7 @@ expect_honest_optimum(void)
                     "node %zu is %g from the optimum", i, distance_of(&c.seen, i, N, honest));
 }
 
+/* Node 0 is not a neighbour of the attacker, so its memory use is the baseline. */
 static void
 expect_honest_end(void)
 {
@@ -115,8 +117,7 @@ START_TEST(an_open_swarm_quarantines_an_attacker)
 END_TEST
 
 /*
- * Strangers connect before the nodes do, and send only the signature and major version of a ZeroMQ (ZMTP 3)
- * greeting.
+ * Strangers connect before the nodes do, send the first 0 to 10 bytes of a ZeroMQ (ZMTP 3) greeting, and fall silent.
  */
 START_TEST(silent_strangers_delay_no_node)
 {
@@ -145,6 +146,7 @@ START_TEST(silent_strangers_delay_no_node)
 }
 END_TEST
 
+/* The playback run reuses the keys of the recording run. */
 static void
 run_five(const oddity *member)
 {
@@ -165,7 +167,10 @@ run_five(const oddity *member)
     crowd_finish(&c);
 }
 
-/* The attack in the first run gives the honest nodes other vectors, so the tape differs from the second run. */
+/*
+ * Node 3 records its messages in one run, and replays them in round 15 of the next. Its attack in the first run
+ * changes the honest nodes' vectors, so the recording contradicts the second run. No honest node may be blamed.
+ */
 START_TEST(a_member_gains_nothing_from_recordings)
 {
     spoiler_insert_tape();
@@ -177,7 +182,10 @@ START_TEST(a_member_gains_nothing_from_recordings)
 }
 END_TEST
 
-/* Node 1 restarts, so the relay has a hello of an earlier session. If that counted, node 1 would restart twice. */
+/*
+ * Node 1 restarts, and the relay then replays the handshake of its earlier session. If node 2 accepted it, it would
+ * log a second restart.
+ */
 START_TEST(a_relay_gains_nothing_from_recordings)
 {
     crowd_prepare(&c, (crowd_setup){ .nodes = 4, .scheme = "tcp", .secure = 1 },

@@ -288,8 +288,8 @@ START_TEST(a_request_before_the_first_round_stops_all)
 END_TEST
 
 /*
- * The stranger takes node 2's place with a key of its own, and gets nowhere; then node 2 comes. Anyone could forge
- * the refusals, so the stranger only logs them, and waits until it is stopped.
+ * A stranger takes node 2's place with its own key, and is refused. Anyone could forge the refusals, so it only logs
+ * them, and waits until it is stopped. The real node 2 then completes the swarm.
  */
 START_TEST(a_key_that_is_not_in_the_swarm_is_refused)
 {

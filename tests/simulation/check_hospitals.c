@@ -30,7 +30,7 @@ keep(void *user, int level, size_t site, const char *line)
 
 enum { RING, STAR, COMPLETE, SWARMS };
 
-/* The speedups only save time. */
+/* A speedup divides all durations and timeouts by one factor, which only makes the simulation cheaper. */
 static const recipe swarms[] = {
     { .seed = 1, .method = "cold", .compressor = "qinf:bits=2", .topology = "ring", .on_log = keep, .speedup = 1 },
     { .seed = 2, .method = "diana", .compressor = "qinf:bits=4", .topology = "star", .on_log = keep, .speedup = 20 },
@@ -147,7 +147,10 @@ START_TEST(a_byzantine_site_cannot_hold_back_a_restarted_one)
 }
 END_TEST
 
-/* Each site has one neighbour in the other half of the cube. The slow half lags, and can confirm no skip. */
+/*
+ * The cube is split into two halves, and the one with the slow site falls behind. Each site has only one neighbour in
+ * the other half, too few to confirm a jump to a later round. The halves must still merge, and stay together.
+ */
 START_TEST(a_sparse_robust_swarm_merges_after_a_partition)
 {
     static const recipe cube = { .seed = 8,

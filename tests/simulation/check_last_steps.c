@@ -1,6 +1,6 @@
 /*
- * One site of a star fails at each of its last messages of a run, or before its rounds. The timeouts are those of a swarm from
- * tickets, so a site that waits in vain waits for two weeks.
+ * One site of a star fails at each of the last STEPS messages of a run, or before the first round. The timeouts are
+ * those of a swarm made by p2popt invite, so a site that waits in vain would wait for two weeks.
  */
 #include "cluster.h"
 #include "core/node/stepping.h"
@@ -14,6 +14,9 @@
 
 enum { SITES = 3, STEPS = 14, SHORT = 5, MAX_WAIT = 180 /* seconds */, LOG_BYTES = 1 << 14 };
 
+/*
+ * INTERRUPT is an orderly exit. CUT drops the victim's packets in both directions, and MUTE only those that it sends.
+ */
 typedef enum { KILL, INTERRUPT, CUT, MUTE, FAULTS } fault_kind;
 
 typedef struct {
@@ -53,6 +56,7 @@ set_up(void)
 
 /* ---- the sites */
 
+/* Called for each packet. Starts the fault when it is due, and returns 0 to drop the packet. */
 static int
 fate(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
 {
@@ -80,7 +84,7 @@ on_log(void *user, int level, size_t rank, const char *line)
     snprintf(s->log + strlen(s->log), sizeof s->log - strlen(s->log), "%s\n", line);
 }
 
-/* The tool writes the model here. */
+/* Records when a site has its result, which is when the command-line tool would write the model. */
 static void
 on_report(void *user, const p2p_report *report)
 {
@@ -108,6 +112,7 @@ start(trial *t, size_t rank)
     p2pi_sim_set_fate(t->cluster.node[rank]->driver.simulated.network, fate, t);
 }
 
+/* Kills or interrupts the victim once, and restarts it after the fault unless it already has its result. */
 static void
 disturb(trial *t)
 {
@@ -197,7 +202,10 @@ demand(const trial *t, size_t rank, int holds, const char *what)
                      t->length, t->step, rank, what, t->of[rank].log);
 }
 
-/* The other sites may finish without the victim. Their model is then that of their own rows. */
+/*
+ * A site must either exit within a second of its result, or log why it has none. The others may finish without the
+ * victim, with a model of their own rows.
+ */
 static void
 check_site(const trial *t, size_t rank)
 {
@@ -211,6 +219,9 @@ check_site(const trial *t, size_t rank)
     demand(t, rank, s->ended_at <= s->result_at + 1, "stays after its result");
 }
 
+/*
+ * The victim is the hub or a leaf. A run without faults counts its messages, so that the last ones can be targeted.
+ */
 START_TEST(each_site_has_the_model_or_says_what_to_do)
 {
     const size_t victim = _i == 0 ? 0 : SITES - 1;

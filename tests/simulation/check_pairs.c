@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* SCHEDULE is a time-varying graph, and SPARSE a large, ill-conditioned problem. */
 enum { SCHEDULE = 1, SLOW_LINK = 2, SPARSE = 4, NOISE = 8, F32 = 16, ROBUST = 32, CONTINUOUS = 64 };
 enum { NODES = 8, SMALL_DIM = 6, LARGE_DIM = 2100 /* too large for a dense Hessian */ };
 /* Continuous mode is stopped once each node has published this many models, or after this many rounds. */
@@ -313,7 +314,10 @@ clean_up(void)
 
 /* ---- the tests */
 
-/* Every node must have this outcome, and no successful result may have a larger error. */
+/*
+ * Every node must have this outcome, and no successful result may have a larger error. The large problem must use a
+ * Newton restart unless the run is robust, and the slow link must go on standby where that is supported.
+ */
 static void
 expect(p2p_outcome outcome, double error)
 {
@@ -331,7 +335,7 @@ expect(p2p_outcome outcome, double error)
     }
 }
 
-/* The remaining pair is refused. */
+/* The error limits are empirical. The 21st pair, SCHEDULE | ROBUST, is refused. */
 static const struct {
     unsigned features;
     p2p_outcome outcome;
@@ -374,7 +378,10 @@ START_TEST(noise_does_not_make_a_jacobian_dense)
 }
 END_TEST
 
-/* The noise is about 1e-4 of a local gradient at x_0, and 1e-3 at the solution. */
+/*
+ * The noise is about 1e-4 of a local gradient at x_0, and 1e-3 at the solution. A node that restarts there must not
+ * conclude that its gradients come from minibatches.
+ */
 START_TEST(a_restart_does_not_make_noisy_gradients_stochastic)
 {
     prepare((_i == 0 ? SCHEDULE : CONTINUOUS) | NOISE, false);
@@ -384,7 +391,10 @@ START_TEST(a_restart_does_not_make_noisy_gradients_stochastic)
 }
 END_TEST
 
-/* At this size, each check could afford a dense Hessian, which takes one gradient per entry. */
+/*
+ * At this size, each check could afford a dense Hessian, which takes one gradient per entry. The gradient count shows
+ * that the checks after the first model do not each compute one.
+ */
 START_TEST(an_idle_swarm_keeps_the_estimate_of_its_newton_restart)
 {
     prepare(SPARSE | CONTINUOUS, false);

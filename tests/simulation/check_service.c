@@ -1,4 +1,15 @@
-/* Chosen faults of a service on the virtual clock. seat_scenario.c has random ones. VERBOSE=1 prints the logs. */
+/*
+ * Selected faults of a service, which is a swarm in continuous mode, on the virtual clock. seat_scenario.c has random
+ * ones. VERBOSE=1 prints the logs.
+ *
+ * The founding is the first start-up, in which the sites pool their column statistics. Each then keeps a state file,
+ * from which it can restart alone. After a divergence, a stall or the removal of a member, a node starts a new
+ * session within its process; sites.restarts counts these. A seat is a rank that a member can take later, and a table
+ * is a site's data.
+ *
+ * service_reach_optimum fails unless all running sites publish the optimum of their current data within the given
+ * seconds. An independent solver checks each published model.
+ */
 #include "core/node/checks/preconditioning/check_precond.h"
 #include "core/node/protocol/components.h"
 #include "core/node/protocol/continuous/service.h"
@@ -15,7 +26,7 @@
 #include <unistd.h>
 
 enum { SITE_0 = 1, SITE_1 = 2, SITE_2 = 4, SITE_3 = 8 }; /* bit masks for sets of ranks */
-enum { ALL = (1 << SEATS) - 1, SOON = 120 /* seconds, well below the grace */ };
+enum { ALL = (1 << SEATS) - 1, SOON = 120 /* seconds, well below the grace period for an absent site */ };
 
 static const char *const with_seats[] = { "seats", "5", NULL };
 static service sites;
@@ -130,6 +141,10 @@ lose_first_edge(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, dou
     return from + to != 1;
 }
 
+/*
+ * After a crash of all sites, no model appears while site 3 is missing. The broken link 0-1 must not delay it
+ * further.
+ */
 START_TEST(a_start_waits_for_a_late_site_but_for_no_edge)
 {
     found(4, with_seats);
@@ -191,7 +206,10 @@ START_TEST(only_a_majority_replaces_the_model)
 }
 END_TEST
 
-/* The two sites are a majority, and would pool other columns. */
+/*
+ * The state files of sites 0 and 1 are damaged, and their data change. Although they are a majority, they must wait
+ * for the state of site 2, because a second founding would give different column statistics.
+ */
 START_TEST(sites_with_damaged_files_wait_for_the_state)
 {
     char path[SERVICE_PATH];
@@ -241,7 +259,10 @@ START_TEST(other_methods_follow_tables_and_restarts)
 }
 END_TEST
 
-/* The root and its successor take turns, so one of them is absent at any time. */
+/*
+ * Sites 0 and 1, the coordinator of the checks and its successor, crash in turn, so that one is always absent. The
+ * model published meanwhile must match the one that all sites reach afterwards.
+ */
 START_TEST(a_service_follows_a_table_under_steady_churn)
 {
     found(SEATS, with_seats);
@@ -261,6 +282,7 @@ START_TEST(a_service_follows_a_table_under_steady_churn)
 }
 END_TEST
 
+/* There are no convergence checks with tolerance 0, or with the nonconvex problem, which needs binary labels. */
 START_TEST(a_service_without_checks_keeps_no_state)
 {
     static const char *const keys[][5] = { { "min-nodes", "2", "tolerance", "0" },
@@ -277,7 +299,7 @@ START_TEST(a_service_without_checks_keeps_no_state)
 }
 END_TEST
 
-/* The second case diverges after the request. */
+/* A divergence ends node 0's session. The stop is requested just after that, and with _i = 1 also just before. */
 START_TEST(a_stop_between_two_sessions_reaches_all_nodes)
 {
     size_t rank;
@@ -296,6 +318,7 @@ START_TEST(a_stop_between_two_sessions_reaches_all_nodes)
 }
 END_TEST
 
+/* Each allocation of a new session fails in turn. Later calls on the failed node must be harmless. */
 START_TEST(a_new_session_without_memory_ends_the_node)
 {
     found(2, with_seats);
@@ -321,6 +344,7 @@ END_TEST
 
 /* ---- tables */
 
+/* Site 2 reloads its data more often than a byte can count. Site 0, two links away, must learn its last row count. */
 START_TEST(a_site_reads_300_tables)
 {
     found(3, (const char *const[]){ "topology", "path", NULL });
@@ -340,6 +364,7 @@ START_TEST(a_site_reads_300_tables)
 }
 END_TEST
 
+/* Validates new data while the node runs, as a reload does. The site's next node, its successor, gets these rows. */
 static p2p_status
 try_table(size_t rank, const site_table *table)
 {
@@ -372,6 +397,7 @@ START_TEST(a_successor_uses_the_rows_that_were_tested)
 }
 END_TEST
 
+/* The rows are validated against the old column statistics, but deleting the state files forces a new founding. */
 START_TEST(tested_rows_follow_a_new_pooling)
 {
     char path[SERVICE_PATH];
@@ -386,7 +412,10 @@ START_TEST(tested_rows_follow_a_new_pooling)
 }
 END_TEST
 
-/* The parent finds the other columns. Only the site itself finds the empty one, and ends. */
+/*
+ * One site lacks the column v, or has no values in it. Its parent in the spanning tree detects a missing column. Only
+ * the site itself detects an empty one, and exits, which service_run reports as P2P_EPROTO.
+ */
 START_TEST(a_founding_waits_for_a_corrected_table)
 {
     static const char *const path[] = { "topology", "path", NULL };
@@ -432,7 +461,7 @@ START_TEST(a_founding_waits_for_a_corrected_label)
 }
 END_TEST
 
-/* Only the first method measures its step size. */
+/* A cell of 1000 raises the curvature sharply. Only the first configuration measures its step size and can adapt. */
 START_TEST(a_table_that_is_too_steep_is_refused_before_the_node_leaves)
 {
     static const char *const keys[][5] = { { "seats", "5" }, { "method", "gt" }, { "seats", "5", "batch", "2" } };
@@ -449,7 +478,10 @@ START_TEST(a_table_that_is_too_steep_is_refused_before_the_node_leaves)
 }
 END_TEST
 
-/* The column has only zeros at the founding, so no size is too large for it. */
+/*
+ * The column has only zeros at the founding, so no later value is rejected as too large. With a fixed step size (_i
+ * >= 9), the huge cell must force a new session. The cell is then corrected, or its site removed.
+ */
 START_TEST(the_service_recovers_from_a_huge_cell)
 {
     static const double cells[] = { 1e16, 9.96921e36, 1e150 };
@@ -475,6 +507,7 @@ START_TEST(the_service_recovers_from_a_huge_cell)
 }
 END_TEST
 
+/* The run stalls, which starts a new session. That may happen only once or twice at each of the two sites. */
 START_TEST(a_tolerance_out_of_reach_causes_few_restarts)
 {
     prepare(2, (const char *const[]){ "tolerance", "1e-300", NULL });
@@ -485,8 +518,9 @@ START_TEST(a_tolerance_out_of_reach_causes_few_restarts)
 }
 END_TEST
 
-/* ---- a member that lies */
+/* ---- a member that forges messages */
 
+/* Reports the edges 0-2 and 1-2 as down, with the largest possible version number. */
 static void
 forge_edges(size_t sender)
 {
@@ -517,6 +551,7 @@ forge_round(size_t sender)
     skip_to(sender, 3900000000);
 }
 
+/* Spreads a preconditioner with the largest possible timestamp, so that no honest one would count as newer. */
 static void
 forge_precond(size_t sender)
 {
@@ -537,7 +572,11 @@ lose_cards(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *
     return p2pi_header_read(&header, packet->bytes, packet->len) != P2P_OK || header.kind != P2PI_CARDS;
 }
 
-/* Node 2 misses the removal, and meets the others before it gets the card. */
+/*
+ * Node 3 forges a message, and is removed while node 2 is cut off. Node 2 reconnects before it receives the record of
+ * the removal (a card), so only nodes 0 and 1 have started new sessions by then. In the end, none of the four
+ * forgeries may have left a trace.
+ */
 START_TEST(a_removal_ends_the_harm)
 {
     static void (*const lies[])(size_t) = { forge_edges, forge_rows, forge_round, forge_precond };
@@ -596,7 +635,10 @@ START_TEST(a_forged_model_ends_with_its_sender)
 }
 END_TEST
 
-/* Node 1 is no neighbour of the removed member. The operators of the others act one after the other. */
+/*
+ * Nodes 0 and 2 remove the key of node 3, which is the second neighbour of each, and it attacks between the two
+ * removals. Node 1 is not its neighbour, but must recover too.
+ */
 START_TEST(a_removed_key_ends_the_harm_without_seats)
 {
     found(4, (const char *const[]){ "topology", "ring", "return-timeout", "5", NULL });
@@ -636,6 +678,7 @@ START_TEST(a_callback_removes_a_member)
 }
 END_TEST
 
+/* edges[1] leads to node 2. Once its first quarantine has expired, a single bad message starts the next. */
 START_TEST(junk_of_a_member_leads_to_its_quarantine)
 {
     found(3, with_seats);
@@ -718,6 +761,7 @@ START_TEST(a_forged_version_does_not_last)
 }
 END_TEST
 
+/* Changing the saved smoothness constant makes site 1's state look like that of a different founding. */
 START_TEST(a_site_of_another_founding_is_quarantined)
 {
     found(2, with_seats);
@@ -728,7 +772,10 @@ START_TEST(a_site_of_another_founding_is_quarantined)
 }
 END_TEST
 
-/* Node 3 is new to node 0. It is reachable at first, but then reports that its edges are still down. */
+/*
+ * Node 3 is new to node 0. It is reachable at first, but then reports that its edges are still down. Its absence must
+ * be recorded from round 0, as for a site that has not yet joined.
+ */
 START_TEST(a_new_member_with_edges_that_are_down_has_not_failed)
 {
     found(3, with_seats);
@@ -755,7 +802,10 @@ END_TEST
 
 /* ---- parts of different ages */
 
-/* The two sites restart in round 1, and meet the others before any edge has lost its grace. */
+/*
+ * Two sites restart in round 1 during a partition, which heals before any grace period has expired. They must catch
+ * up with the round number of the others.
+ */
 START_TEST(parts_merge_within_the_grace)
 {
     const unsigned young = _i == 0 ? SITE_0 | SITE_1 : SITE_2 | SITE_3;

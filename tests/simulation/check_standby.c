@@ -1,4 +1,10 @@
-/* Slow links go on standby, and return when they are needed (core/node/protocol/recovery/standby.h). */
+/*
+ * Slow links go on standby, where they carry no vectors but have not failed, and return when they are needed
+ * (core/node/protocol/recovery/standby.h). The nodes find them by a survey of round-trip times.
+ *
+ * net.entered, net.left and net.lost count how often an end of a link enters standby, leaves it or declares a
+ * failure, so each link counts twice. In most loop tests, _i selects minimisation, a variational inequality or SGD.
+ */
 #include "core/node/protocol/components.h"
 #include "runner.h"
 #include "scratch_folder.h"
@@ -91,6 +97,7 @@ END_TEST
 
 enum { EQUAL_LINKS, JITTER, SLOW_NODE, DISTANT_NODE, EVEN_NETWORKS };
 
+/* No link has a faster detour in these networks, so the result must equal that with standby switched off. */
 START_TEST(other_delays_change_no_bit)
 {
     const int network = _i / SLOW_PROBLEMS;
@@ -141,6 +148,9 @@ START_TEST(the_link_returns_if_its_detour_is_cut)
 }
 END_TEST
 
+/*
+ * Without site 5, the ring stays connected only if the slow link returns. The result lacks a site, and is no success.
+ */
 START_TEST(a_lost_site_cuts_off_no_other)
 {
     prepare(_i, 0.5);
@@ -154,6 +164,7 @@ START_TEST(a_lost_site_cuts_off_no_other)
 }
 END_TEST
 
+/* The first standby lasts 60 s and the second 120 s, so the second is still in force after 179 s. */
 START_TEST(a_standby_expires_and_then_lasts_twice_as_long)
 {
     prepare(SLOW_SGD, 0.4);
@@ -261,6 +272,9 @@ START_TEST(a_malformed_survey_is_rejected)
 }
 END_TEST
 
+/*
+ * After the crash, node 2 uses a shortened timeout. Its maximum must be unchanged, because the link then turns slow.
+ */
 START_TEST(the_timeout_of_a_slow_link_can_grow_after_a_fault)
 {
     prepare(SLOW_MINIMISATION, 0);

@@ -1,8 +1,10 @@
 #!/bin/sh
-# Changing addresses, partitions and NAT.
+# Changing addresses, partitions and NAT. Three sites run in network namespaces, at 10.9.RANK.2. `together` waits
+# until all exchange messages, and `succeeds` stops them and compares their results with a run without faults.
 . "$SRCDIR/tests/lib/swarm_lib.sh"
 . "$SRCDIR/tests/lib/sites_lib.sh"
 
+# by_name RANK: start a site with the file "names" as its /etc/hosts.
 by_name() { site "$1" ip netns exec "$space-$1" sh -c 'mount --bind names /etc/hosts && exec "$@"' sh; }
 names() { printf '10.9.0.2 a\n10.9.1.2 b\n10.9.2.%s c\n' "$1" >names; }
 is_connected_to_new_address() { ip netns exec "$space-0" ss -Htn state established | grep 10.9.2.9:5600; }
@@ -27,7 +29,7 @@ listen=tcp://0.0.0.0:5600
 check_as_root "a node restarts with a new address under its name" new_address
 listen=
 
-# The root is cut off, so no site has a neighbour.
+# The hub of the star is cut off for a while, which leaves every site without a neighbour.
 partition() {
     describe "$@" --topology star || return 1
     site_on_host 0
@@ -39,7 +41,7 @@ partition() {
 }
 check_as_root "the rounds continue after a partition" partition partition $hosts
 
-# The router translates the address of the host, and passes no new connection to it.
+# hide HOST: put it behind NAT. The router translates its address and drops incoming connections.
 hide() {
     ip netns exec "$space-r" nft "table ip nat$1 {
         chain out { type nat hook postrouting priority 100; iifname to$1 masquerade; }
@@ -88,6 +90,7 @@ declared_neighbours() {
 }
 check "init, node and probe refuse two neighbours with the endpoint nat" declared_neighbours
 
+# There is no warning if the two private hosts share a network, or if they are leaves of a star and need no link.
 private_neighbours() {
     describe private --host 192.0.2.1,192.168.1.5,10.0.0.7 2>"$work/err" || return 1
     said "$work/err" "nodes 1 (" "both behind NAT" || return 1

@@ -1,5 +1,6 @@
 #!/bin/sh
-# Members that change while the swarm runs: a node that is removed, and new keys.
+# Members that change while the swarm runs: a node that is removed, and new keys. `p2popt admit` makes a running node
+# read the keys in its configuration again. All tests after the first share one ring of four nodes.
 . "$SRCDIR/tests/lib/swarm_lib.sh"
 
 set -- --topology ring --method cold --compressor qinf:bits=4 --problem logistic:lambda=1e-2,weights=samples \
@@ -30,14 +31,15 @@ keys() {
     awk '/^    (signing-)?key:/ { getline key <"keys"; if (key != "") print "    " $1 " \"" key "\""; next }
         { print }' whole.yaml >swarm.new && mv swarm.new swarm.yaml
 }
-# told NODE WORDS: its status says so, with any spaces between the words.
+# table RANK PATTERN: the node's status matches, with repeated spaces squeezed. `told` waits until it does.
 table() { "$P2POPT" status "node-$1" | tr -s ' ' | grep -q "$2"; }
 told() { wait_for 60 table "$1" "$2" || { "$P2POPT" status "node-$1"; cat "$1.err"; return 1; }; }
 round() { "$P2POPT" status --json node-1 | "$BUILDDIR/json_value" round; }
 is_beyond() { [ "$(round)" -gt "$1" ]; }
 goes_on() { before=$(round) && wait_for 60 is_beyond "$before"; }
 
-# The first node that has met its neighbours ends. The others may then wait for it.
+# The first node to connect to its neighbours exits with this error. The others may then wait for it, so they are
+# killed.
 incomplete() {
     keys s/node-0.cert s/node-1.cert s/node-2.cert ""
     for rank in 0 1 2; do node $rank s/node-$rank.cert_secret; done
@@ -100,6 +102,7 @@ broken() {
 check "an invalid configuration changes nothing" broken
 
 has_run() { [ "$(round)" -gt "$1" ]; }
+# The swarm runs 1500 more rounds with the new node 2, so that the last test finds it at the optimum.
 replaced() {
     "$P2POPT" keygen new.cert >new.key && keys s/node-0.cert s/node-1.cert new.cert s/node-3.cert &&
         "$P2POPT" admit node-0 node-1 node-3 >admit.out || return 1
@@ -115,7 +118,7 @@ check "a node with a new key is let in" replaced
 nobody_accused() { ! grep -e quarantined -e "bad message" [0-3].err; }
 check "nobody is accused while keys change" nobody_accused
 
-# numbers FILE: of a vector, one a line.
+# numbers FILE.npy: print the entries after the 128-byte header, one per line.
 numbers() { od -An -v -tf8 -w8 -j128 "$1"; }
 # near FILE FILE: the vectors differ by less than 1e-3.
 near() {

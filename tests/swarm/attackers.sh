@@ -1,5 +1,6 @@
 #!/bin/sh
-# Attackers in a swarm: honest nodes end near their optimum by a rule, and by the mean they do not.
+# Byzantine nodes. With a robust aggregator the honest nodes end near the optimum of their own data, and with the
+# plain mean they do not. ATTACK@RANKS selects the attackers. The limits on f - f* are empirical.
 . "$SRCDIR/tests/lib/swarm_lib.sh"
 
 # A short timeout would also exclude an honest process that stands still for a moment.
@@ -17,7 +18,7 @@ run_with() {
         $network --byzantine "$2@3,6" --json --quiet >"$3.json" 2>"$3.err"
 }
 
-# between LOW HIGH OUT: the gap that honest nodes are left with.
+# between LOW HIGH OUT: the honest nodes' final f - f* lies in this range.
 between() {
     gap=$(json gap <"$3.json") || { cat "$3.err"; return 1; }
     echo "gap $gap"
@@ -47,7 +48,8 @@ for attack in nan silent replay; do
     check "$attack leaves the honest nodes near their optimum" tolerates $attack
 done
 
-# Two rounds are far too few, so only a refit can succeed. Node 4 sends false vectors and false final statistics.
+# Two tiny steps cannot reach the tolerance, so the run succeeds only if the nodes refit the model at its end. Node 4
+# sends false vectors and false final statistics, and must be excluded.
 refits_under_attack() {
     mkdir refit && "$P2POPT" init --nodes 5 --output refit --max-byzantine 1 --data sample:heart --shard shuffled \
         --problem logistic:lambda=0.1 --method byz-ef21:step=1e-6 --rounds 2 --tolerance auto --round-timeout 10 \
@@ -113,7 +115,7 @@ fits_raw_tables_on_a_torus() {
 }
 check "real nodes fit raw tables on a torus despite an attacker" fits_raw_tables_on_a_torus
 
-# repeats COUNT: node 1 of that swarm starts again, and warns COUNT times.
+# repeats COUNT: node 1 of the torus starts again after its run, and logs COUNT warnings about replay attacks.
 repeats() {
     rm torus/1.log
     torus_node 1
@@ -132,7 +134,8 @@ warns_of_replays() {
 }
 check "a site warns if that run is repeated under its name" warns_of_replays
 
-# Site 0 has a misspelt column, so its node refuses its file. check_sparse_certificate.c has the other faults.
+# Site 0 has a misspelt column, so its node refuses its file. check_sparse_certificate.c has the other faults. The
+# labels are 2 a plus noise, so the other sites must find a coefficient near 2.
 starts_without_a_misconfigured_site() {
     mkdir start || return 1
     for rank in 0 1 2 3; do
@@ -156,7 +159,7 @@ starts_without_a_misconfigured_site() {
 }
 check "real nodes start without a site that has a wrong file" starts_without_a_misconfigured_site
 
-# The other nodes certify their model without the silent site.
+# This is the run that was started at the top of the file. The other nodes certify their model without site 1.
 is_silent_in_the_post() {
     ends $silent 300 && started='' && is "$status" 0 status || { cat silent.out silent.err; return 1; }
     tr '\n' ' ' <silent.out | grep 'the relative excess loss is at most .* excludes *site *1'

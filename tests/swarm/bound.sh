@@ -3,7 +3,7 @@
 # BOUND_COUNT sets the number of problems, and BOUND_SEED the first seed.
 . "$SRCDIR/tests/lib/swarm_lib.sh"
 
-# Write t.svm, and print: nodes, problem, tolerance, other options.
+# draw SEED: write random data to t.svm, and print the number of nodes, the problem, the tolerance and other options.
 draw() {
     awk -v seed="$1" '
     function uniform() { state = state * 48271 % 2147483647; return state / 2147483647 }
@@ -29,7 +29,8 @@ draw() {
     }'
 }
 
-# holds SEED [TOLERANCE]
+# holds SEED [TOLERANCE]: a run that claims convergence must have f - f* <= bound <= tolerance, where the bound is its
+# "residual". A run that reports a missed tolerance passes too. The file "reached" gets a line for each success.
 holds() {
     given=${2-}
     set -- $(draw "$1")
@@ -72,6 +73,8 @@ resumes() {
 check "a resumed run returns the same point, and can have another tolerance" resumes
 
 small() { "$P2POPT" run --nodes 4 --method cold --problem quadratic --transport sim --quiet --resume-if-any "$@" 2>small.err; }
+# The first run saves a checkpoint with a preconditioner, and fails only because 30 rounds are too few. Tolerance 0
+# switches off the convergence checks, and with them the preconditioner.
 keeps_its_kind() {
     ! small --checkpoint precond --rounds 30 --tolerance auto &&
         ! small --checkpoint precond --rounds 60 --tolerance 0 &&

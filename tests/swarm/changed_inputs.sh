@@ -1,5 +1,6 @@
 #!/bin/sh
-# A checkpoint is bound to the inputs of its run, and a finished run needs a new check.
+# A checkpoint is refused if the data or settings that determine the result have changed. A finished run that is
+# resumed must pass a new convergence check.
 . "$SRCDIR/tests/lib/swarm_lib.sh"
 
 # table SEED ROWS
@@ -57,7 +58,8 @@ describe() {
         --problem logistic:lambda=0.01,intercept=yes,weights=samples "$@" >hints 2>&1 &&
         sed -i "s|tcp://127.0.0.1:|ipc://$work/|" swarm/swarm.yaml
 }
-# sites STATUS [RANKS]: start the sites as the unit of systemd does, and wait for this status of each.
+# sites STATUS [RANKS]: start the sites with --resume-if-any, as the systemd unit does. Each must exit with this
+# status.
 sites() {
     rm -f ./?/model.json
     pids=
@@ -94,6 +96,7 @@ new_keys() {
 }
 check "other keys, endpoints and timeouts are accepted" new_keys
 
+# changed_at RANK AWK: after this edit of one site's data, all sites fail. They succeed again once it is undone.
 changed_at() {
     cp "$1/t.csv" original.csv && edit "$1/t.csv" "$2" && sites 1 || return 1
     for rank in 0 1 2; do
@@ -112,6 +115,7 @@ is_like_new_run() {
         echo "$(json coefficients <joined.json | json $name) $(model coefficients | json $name)"
     done | awk 'NF != 2 || ($1 - $2) ^ 2 > 1e-8 { print; exit 1 }'
 }
+# lost_at RANK AWK: the site loses its checkpoints and edits its data. The awk program 1 changes nothing.
 lost_at() {
     edit "$1/t.csv" "$2" && rm -r "$1/saved" && sites 0 && said 1/log "resuming from round" &&
         said "$1/log" "this node has no checkpoint" && is_like_new_run
@@ -135,7 +139,8 @@ no_round_is_left() {
 }
 check "a site without a checkpoint has no success if no round is left" no_round_is_left
 
-# New sums would give another scaling and other weights.
+# The awk program deletes the keys of site 2. The others must keep the column statistics of all three sites, because
+# pooling them again would change the scaling and the weights in the middle of the run.
 without_a_site() {
     scaling=$(model columns) && describe --rounds 60 --tolerance 0 --min-nodes 2 &&
         awk '/^    (signing-)?key:/ && ++seen[$1] == 3 { next } 1' swarm/swarm.yaml >edited && mv edited swarm/swarm.yaml &&

@@ -1,5 +1,6 @@
 #!/bin/sh
-# Real connections through forwarders: their bytes, and their failures.
+# Real nodes whose connections pass through forwarders, which count the bytes or break the links. The scenarios and
+# their assertions are in the Python scripts of connections/.
 . "$SRCDIR/tests/lib/swarm_lib.sh"
 mkdir bin && ln -s "$P2POPT" bin && PATH=$work/bin:$PATH
 helpers=$SRCDIR/tests/swarm/connections

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Control messages of one Byzantine member among five processes, by `node` and by `run`.
+# One of five members, node 4, sends false control messages, under both `p2popt node` and `p2popt run`.
 . "$SRCDIR/tests/lib/swarm_lib.sh"
 
 swarm="--nodes 5 --topology complete --method robust-gossip --aggregator trimmed-mean:f=1
@@ -38,7 +38,7 @@ check "false-link-state" nodes_withstand false-link-state "reports a failure of 
 check "flapping-link" nodes_withstand flapping-link "is absent"
 check "bad-resync" nodes_withstand bad-resync "is absent"
 
-# run_withstands TRANSPORT ATTACK: f - f* begins at 0.3.
+# run_withstands TRANSPORT ATTACK: f - f* must fall to a tenth of its initial value of 0.3.
 run_withstands() {
     "$P2POPT" run $swarm --transport "$1" --json >out.json 2>err \
         --byzantine "stop+skip+bye+huge-smoothness+false-link-state+flapping-link+bad-resync:at=14+$2@4" ||

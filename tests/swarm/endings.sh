@@ -1,5 +1,7 @@
 #!/bin/sh
-# Ways in which the run of a site ends, and the results that it leaves.
+# Ways in which the run of a site ends, and the results that it leaves. The statuses 130 and 143 are 128 + SIGINT and
+# 128 + SIGTERM. `together` waits until all three sites exchange messages, and `succeeds` stops them and compares
+# their results with a run without faults.
 . "$SRCDIR/tests/lib/swarm_lib.sh"
 . "$SRCDIR/tests/lib/sites_lib.sh"
 
@@ -7,7 +9,7 @@
 local_swarm() { folder=$1 && shift && describe "$folder" --round-timeout 60 "$@" && use_local_sockets; }
 all_sites() { site 0 && site 1 && site 2 && together; }
 
-# reboots SIGNAL STATUS
+# reboots SIGNAL STATUS: site 2 exits with this status after the signal, and is then started again.
 reboots() {
     local_swarm "reboot-$1" --return-timeout 600 && all_sites && kill -"$1" $pid2 && ends $pid2 60 &&
         is "$status" "$2" status && said 2.out "left the swarm after" "not converged" && test -s results/node-2.npy &&
@@ -41,7 +43,8 @@ last_site() {
 }
 check "a site waits if all its neighbours have left" last_site
 
-# neighbours_die STATUS COMMAND...: the neighbours stand still before the request, and die after it.
+# neighbours_die STATUS COMMAND...: the command asks site 0 to end while its neighbours are suspended. They are then
+# killed, and site 0 must still write its model.
 neighbours_die() {
     expected=$1 && shift
     local_swarm "die-$1" || return 1

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Every node names a failed site, also a node that is not its neighbour.
+# Every node reports a failed site, even if it is not a neighbour. The first swarm is the path 0-1-2-3.
 . "$SRCDIR/tests/lib/swarm_lib.sh"
 
 "$P2POPT" init --nodes 4 --method cold --output swarm --topology path --problem logistic:lambda=0.1 --data sample:heart \
@@ -12,6 +12,7 @@ node() {
         --control control-$1 --rank "$@" >$1.out 2>$1.err &
     track "$1"
 }
+# Start four nodes, of which node 3 dies after three rounds. Wait until node 0 has noticed and has done 100 rounds.
 lose_last_node() {
     rm -f ./?.err
     node 0
@@ -20,7 +21,8 @@ lose_last_node() {
     node 3 --kill-after 3
     wait_for 60 grep '; failed: 3' 0.err && wait_for 60 grep -E '^round [0-9]{3}' 0.err
 }
-# names RANK PID STATUS TEXT: the last line of the node names node 3, and no other.
+# names RANK PID STATUS TEXT: the node's last line lists only node 3 as failed. sed removes the endpoint and the round
+# numbers, which leaves "from round" for a site that stayed away, and "rounds" for one that returned.
 names() {
     ends $2 60
     is "$status" $3 "status of node $1" &&
@@ -74,7 +76,7 @@ simulated() {
 }
 check "p2popt run names the sites that have returned, and exits with 0" simulated
 
-# leaf_is_lost STATUS OPTION...
+# leaf_is_lost STATUS OPTION...: the simulator disconnects node 3 after 200 ms.
 leaf_is_lost() {
     wanted=$1
     shift
@@ -85,8 +87,9 @@ leaf_is_lost() {
 check "p2popt run names the site that its result lacks, and exits with 1" leaf_is_lost 1
 check "p2popt run has --allow-missing" leaf_is_lost 0 --allow-missing
 
-# cut_leaf FIRST LAST OPTION...: leaf 3 is cut off at each millisecond FIRST, FIRST + 10, ... LAST. In one of these runs,
-# the other nodes finish before they miss it.
+# cut_leaf FIRST LAST OPTION...: in separate runs, leaf 3 is cut off after FIRST, FIRST + 10, ... LAST milliseconds.
+# The status must be 1 exactly if the result lacks its data. In at least one run, the other nodes must finish before
+# they notice the cut, so that the leaf has contributed and only misses the end.
 cut_leaf() {
     times=$(seq $1 10 $2) missed=0
     shift 2

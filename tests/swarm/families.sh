@@ -1,8 +1,10 @@
 #!/bin/sh
-# On a complete graph every node repeats the hub's part: processes have the iterates of a star of processes, in every round,
-# to the last bit. One method of each family of estimators.
+# On a complete graph, every node repeats the computation of the parameter server, so the iterates must equal those of
+# a star bit for bit, in every round. The test covers one method from each family of gradient estimators.
 . "$SRCDIR/tests/lib/swarm_lib.sh"
 
+# over TOPOLOGY METHOD COMPRESSOR: TOPOLOGY.rounds gets the reports, without the time and the fields from "residual"
+# on.
 over() {
     "$P2POPT" run --transport ipc --security none --nodes 3 --topology "$1" --method "$2" --compressor "$3" --rounds 12 --tolerance 0 \
         --problem logistic:lambda=1e-2 --data sample:heart --report-every 1 --output "$1" --force --quiet >"$1.out" 2>&1 || {

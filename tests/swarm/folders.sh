@@ -1,5 +1,6 @@
 #!/bin/sh
-# Locks of folders, signals while data are read, and core dumps. A named pipe is a data file whose reading never ends.
+# Locks on output folders, signals while data are being read, and core dumps. endless.csv is a named pipe without a
+# writer, so a process that tries to read it blocks.
 . "$SRCDIR/tests/lib/swarm_lib.sh"
 
 mkfifo endless.csv

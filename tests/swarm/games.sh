@@ -39,7 +39,8 @@ shapes() {
 }
 check "own payoffs need one shape" shapes
 
-# Two firms with the unit costs 10 and 40 sell at the price 100 - a - b. Each one has only its own row.
+# Two firms with the unit costs 10 and 40 sell at the price 100 - a - b. Each one has only its own row. The
+# equilibrium solves 2 a + b = 90 and a + 2 b = 60, so a = 40 and b = 10.
 affine() {
     printf 'a,b,q\n2,1,-90\n0,0,0\n' >0/game.csv && printf 'a,b,q\n0,0,0\n1,2,-60\n' >1/game.csv
     play affine-game:set=orthant && is "$ends" 00 statuses &&
@@ -72,8 +73,8 @@ unchecked sim:latency=20ms,churn=6,churn-every=2,churn-for=2 matrix-game --round
 converged sim bilinear-game:set=(simplex|ball:r=0.2)
 END
 
-# Each of 60 stages passes on at most 90 %, and the last one is maximised. The optimality measure stays near 1 for
-# a long time.
+# The matrix contains the optimality conditions of a linear program. Each of 60 stages passes on at most 90 % of its
+# input, and the last output is maximised. The optimality measure stays near 1 for a long time.
 plateau() {
     awk 'BEGIN { n = 60; m[n - 1, 2 * n] = -1; m[n, 2 * n] = 100
         for (k = 0; k < n; k++) { m[k, n + k] = 1; m[n + k, k] = -1 }
@@ -91,7 +92,10 @@ spiral() {
 }
 check "the checks do not give up on a slow spiral" spiral
 
-# Four jobs need 600 s between them, and their times are Unix seconds. The run begins at 0.
+# Four jobs should start near 900, 300, 1500 and 1200 s after the Unix time 1.8e9, but in order and 600 s apart. All
+# three constraints are active, and the mean of 975 is kept, so the starts are 75, 675, 1275 and 1875. The last three
+# variables are the multipliers. The run begins at 0, so errors of minutes are tiny relative to the distance
+# travelled.
 jobs_in_unix_seconds() {
     printf '%s\n' 1,0,0,0,1,0,0,-1800000900 0,1,0,0,-1,1,0,-1800000300 0,0,1,0,0,-1,1,-1800001500 \
         0,0,0,1,0,0,-1,-1800001200 -1,1,0,0,0,0,0,-600 0,-1,1,0,0,0,0,-600 0,0,-1,1,0,0,0,-600 >jobs.csv
@@ -116,7 +120,8 @@ resumes() {
 }
 check "measured step sizes resume with the same bytes" resumes
 
-# The checkpoints are from the first Newton attempt. None runs near the round limit, so the last checkpoint is no use.
+# The checkpoints are taken during the first Newton attempt. No attempt runs near the round limit, so the final
+# checkpoint is replaced by the one before it.
 repeats_attempt() {
     set -- --quiet --force --transport sim --nodes 4 --topology ring --problem matrix-game --tolerance 0
     "$P2POPT" run "$@" --rounds 300 --output whole >log || return 1
@@ -134,6 +139,7 @@ repeats_attempt() {
 }
 check "a resumed run reaches the same solution with Newton restart points" repeats_attempt
 
+# Ten rounds are too few, so the run fails. A second call resumes with no round left, and must repeat that verdict.
 on_its_way() {
     ! "$P2POPT" run --quiet --transport sim --nodes 2 --problem robust-ls --data sample:heart --batch 4 --rounds 10 \
         --tolerance auto --checkpoint short --resume-if-any >log 2>&1 && said log "x is still moving steadily"

@@ -7,7 +7,8 @@ node() {
     (cd "$1" && exec "$P2POPT" node --swarm "$3" --key "$work/machine/node-$2.cert_secret") >"log-$2" 2>&1 &
     started="$started $!"
 }
-# travels OPTION...: the office is removed before the nodes start.
+# travels OPTION...: init runs in the folder "office", which has the graph files. Its output is moved to "machine" and
+# the office is deleted, so the nodes succeed only if init has copied the files.
 travels() {
     rm -rf machine && mkdir -p office/other || return 1
     printf '0 1\n1 2\n' >office/net.txt

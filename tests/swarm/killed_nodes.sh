@@ -1,5 +1,5 @@
 #!/bin/sh
-# Strangers, misfits and deaths: refused or survived, with a clear message, and without a hang.
+# A swarm refuses nodes with a wrong key or setting, and survives killed nodes, with a clear message and no hang.
 . "$SRCDIR/tests/lib/swarm_lib.sh"
 
 # A swarm of eight on local sockets, so that no port can be taken by someone else.
@@ -86,6 +86,7 @@ death() {
     is "$status" 1 status && said death.err "failed: killed by signal 9" && is "$(json nodes_lost <death.json)" 1 lost &&
         is "$(json end <death.json)" stopped end && test -s death/solution.npy
 }
+# The latest report covers seven nodes, and f - f* is below 1e-7 in magnitude.
 at_optimum() {
     tail -n 1 death/run.jsonl.part | grep -Eq '"nodes":7.*"gap":(0\.0,|[-0-9.]*e-(0?[89],|[1-9][0-9]))'
 }
@@ -107,7 +108,7 @@ last_one() {
 }
 check "the last node left ends, too, with the rounds of all sites" last_one
 
-# A star: without a worker the others go on, without the hub the run ends and says why.
+# star_loses NUMBER: start a star, and kill the child process with this number. The hub is number 1.
 star_loses() {
     "$P2POPT" run --nodes 5 --topology star --method ef21 --compressor topk:k=30% --problem logistic:lambda=1e-2 \
         --data sample:heart --rounds 100000000 --tolerance 0 --report-every 20 --round-timeout 60 --connect-timeout 10 \

@@ -1,9 +1,11 @@
 #!/bin/sh
-# Meetings and runs with faults. With FAULTS=long, each fault happens at each step, and 300 runs have no fault.
+# Faults during a meeting, in which `p2popt invite` and `p2popt join` set up a swarm, and during the run that follows.
+# With FAULTS=long, each fault is injected at each step, and 300 further runs have no fault.
 . "$SRCDIR/tests/lib/swarm_lib.sh"
 
 ${CC:-cc} -shared -fPIC -o fault_at_step.so "$SRCDIR/tests/swarm/meeting/fault_at_step.c" -ldl || exit 99
 export ASAN_OPTIONS="${ASAN_OPTIONS-}:verify_asan_link_order=0"
+# meeting FUNCTION [ARGUMENT]...: run a scenario of meeting/meetings.py, which has its setup and assertions.
 meeting() { python3 "$SRCDIR/tests/swarm/meeting/meetings.py" "$@"; }
 
 check "a guest that reboots continues with the same command" meeting reboot returns
@@ -27,6 +29,7 @@ if [ "${FAULTS-}" = long ]; then
     check "each fault of each party at each file and each message" meeting all_steps
     check "300 runs under load have no hang" meeting plain 300
 else
+    # Each argument is PARTY,FAULT,NAME:NUMBER. The fault begins at that write of the named file, or at that message.
     check "faults at some steps of a meeting and its run" meeting steps inviter,kill,meeting:3 \
         inviter,kill,model.json:1 guest,full,meeting:2 guest,cut,meeting:2 guest,kill,message:40 guest,full,model.json:1
 fi

@@ -51,7 +51,7 @@ large_site_fails() {
 check "f and the bound are those of the remaining rows" large_site_fails logistic:lambda=0.5,weights=samples cold
 check "a 1-norm keeps its weight" large_site_fails elastic-net:l1=0.05,l2=0.1,weights=samples diana
 
-# The options are those of `run`, whose node 0 has 600 of the 720 rows.
+# Node 0 has 600 of the 720 rows, but is a silent attacker. Both f and f* must refer to the other 120 rows.
 attacker_is_left_out() {
     echo site,u,v,kind,y >all.csv && echo u,v,kind,y >pooled.csv || return 1
     for rank in 0 1 2 3; do tail -n +2 site$rank/t.csv | sed "s/^/s$rank,/" >>all.csv; done
@@ -66,7 +66,7 @@ attacker_is_left_out() {
 }
 check "p2popt run measures the rows of the honest nodes" attacker_is_left_out
 
-# Multi-Krum selects four vectors in each round, and never that of the distant site.
+# The labels of site 0 are shifted by 1000, so it is never among the four vectors that Multi-Krum selects.
 may_be_discarded() {
     awk 'BEGIN { print "site,u,y"; for (i = 0; i < 50; i++) print "s" i % 5 "," i % 7 "," i % 7 + (i % 5 ? 0 : 1000) }' >far.csv
     "$P2POPT" run --problem ridge --data csv:label=y:far.csv --shard column:name=site --topology complete --method gd \
@@ -75,7 +75,8 @@ may_be_discarded() {
 }
 check "a site that a robust rule leaves out has not contributed" may_be_discarded
 
-# On a ring, node 1 does not see node 3. The checkpoint of the finished run keeps the shares.
+# A site's share measures how much the aggregator has used its vectors. On a ring, node 1 receives none from node 3,
+# hence "null". The second start resumes the finished run, whose checkpoint must have kept the shares.
 sees_its_neighbours() {
     describe --topology ring --method dgd --aggregator nna:f=0 --rounds 30 --tolerance 0 || return
     for start in first second; do
@@ -105,7 +106,8 @@ check "a latecomer joins a complete graph" latecomer_joins --topology complete -
 problem=logistic:lambda=0.5,weights=samples
 check "a latecomer joins a ring" latecomer_joins --topology ring --method cold
 
-# latecomer_refuses TEXT [METHOD]: the others do not fail with it.
+# latecomer_refuses TEXT [METHOD]: node 1 arrives late with unsuitable data, and fails with this text. The others keep
+# running, and it joins once its data are corrected.
 latecomer_refuses() {
     begins_without_one --topology ring --method "${2:-cold}" || return 1
     ends $pid1 60
@@ -116,6 +118,7 @@ latecomer_refuses() {
     node 1
     finishes 0 1 2 3
 }
+# A column that is ten times larger raises the smoothness constant L, on which the step size of nids depends.
 table 1 30 10 && check "a latecomer with a much larger L does not join" latecomer_refuses "node 1 cannot join" nids
 table 1 30 1 c && check "a latecomer with a new level does not join" latecomer_refuses '"c"'
 plan

@@ -39,7 +39,8 @@ resumes() {
 }
 check "a resumed run has the same bytes" resumes
 given_step() { words --method cold:step=1e-4 --rounds 1 --tolerance 0 --compressor identity --output given && first_step given 1e-4; }
-# At x = 0, the gradient of the price is the mean of -label price / 2.
+# first_step FOLDER STEP: entry 2002 is the coefficient of the price. At x = 0 its gradient is the mean of -label *
+# price / 2, and one round must move it by -STEP times that.
 first_step() {
     near "$(entries "$1/solution.npy" | sed -n 2002p)" \
         "$(awk -v step="$2" '{ split($(NF - 1), p, ":"); sum += $1 * p[2] } END { printf "%.12g", step * sum / NR / 2 }' words.svm)" 1e-6
@@ -87,6 +88,7 @@ own_words() {
         predicts 3/out/model.json
 }
 check "sites with their own LIBSVM files agree on the scales" own_words
+# discloses METHOD COUNT: the dry run has this many lines about statistics that are sent for each feature.
 discloses() {
     describe mine.svm --problem logistic:lambda=5e-4 --method "$1" && (site 1 --dry-run) >dry && said dry "number of features"
     is "$?,$(grep -c "for each feature" dry)" "0,$2" "lines about the sizes"
@@ -103,7 +105,7 @@ hides_single_values() {
 check "but not the mean of a feature of one row" hides_single_values
 check "another method sends no sizes" discloses nids 0
 
-# Each site has its own years, and 200 rare levels. Without centres, 3,000 rounds are not enough.
+# Each site has its own years, and 200 rare levels. Without centring, 3,000 rounds are not enough.
 for i in 0 1 2 3; do
     awk -v site=$i 'BEGIN { for (j = 0; j < 300; j++) {
         year = 2000 + 3 * site + j % 7; level = (7 * j + 31 * site) % 200
@@ -145,7 +147,8 @@ for problem in ridge:lambda=0.01 ridge:lambda=0.01,intercept=no huber; do
     check "$problem has the solution of one machine" agrees numbers.csv $problem
 done
 check "logistic has the solution of one machine" agrees two.csv logistic:lambda=0.01
-# Only the penalty holds the sum of the weights of a column. Its error is 3e-5 to 3e-4, depending on the seed.
+# Only the penalty determines the sum of a column's weights over the classes. The error in that sum is 3e-5 to 3e-4,
+# depending on the seed.
 check "softmax has the solution of one machine" agrees three.csv softmax:lambda=0.01 5e-4
 # The minima and the intercepts come from a coordinate descent with NumPy.
 has_solution() {
@@ -155,7 +158,8 @@ has_solution() {
 check "both solve the lasso" has_solution lasso:lambda=0.05 0.5668340038202114 0.720762382
 check "both solve the elastic net" has_solution elastic-net:l1=0.05,l2=0.01 0.5668344861196241 0.7207677549
 
-# Without bounds, the first two entries are negative, and the third one is above 0.01.
+# Without bounds, the first two entries are negative, and the third one is above 0.01. The bounds -2^-13 and 2^-7 are
+# exact in binary, so the third entry must equal the upper one.
 bounded() {
     run --nodes 4 --data numbers.csv --problem ridge:lambda=0.01,intercept=no --optimum none --rounds 500 --tolerance 0 --output got \
         --method 'acold:prox=(box:lo=-0.0001220703125,hi=0.0078125)' &&

@@ -5,7 +5,8 @@ fits=$SRCDIR/tests/swarm/fits
 cp "$fits/trial.csv" . && head -n 4 trial.csv >new.csv
 features=use=year/dose/ward
 
-# agrees FIT FOLDER [ROWS]: the terms and three predictions, to a relative 1e-7, which the tolerance auto promises.
+# agrees FIT FOLDER [ROWS]: the coefficients and three predictions match fits/FIT.txt to a relative 1e-7, as the
+# tolerance auto promises.
 agrees() {
     {
         awk -F, 'NR > 1 && !$NF { gsub(/[()]/, "", $1); print $1, $2 }' "$2/coefficients.csv" &&
@@ -13,7 +14,7 @@ agrees() {
     } >got && is "$(wc -l <got)" "$(wc -l <"$fits/$1.txt")" lines &&
         paste -d ' ' got "$fits/$1.txt" | awk '$1 != $3 || ($2 - $4) ^ 2 > 1e-14 * $4 ^ 2 { print; exit 1 }'
 }
-# fits FIT LABEL OPTIONS: the short form chooses the model, and the centres are the nodes.
+# fits FIT LABEL OPTIONS: the tool chooses the model from the label. Each value of the column "centre" becomes a node.
 fits() {
     "$P2POPT" run "csv:$features,$3:trial.csv" --label "$2" --shard column:centre --transport sim --output "$1" &&
         agrees "$1" "$1" "${4-}"
@@ -50,6 +51,7 @@ other_options() {
 }
 check "sites refuse different weights" other_options
 
+# The expected effect of bonn is that of fits/sites.txt.
 one_file() {
     "$P2POPT" run "csv:$features,site=auto,reference=ward=C/centre=hof:trial.csv" --label ill --shard column:centre \
         --transport sim --output one && sed -n 's/^centre=\(bonn,-0.22962921\).*/\1/p' one/coefficients.csv | grep .

@@ -5,7 +5,8 @@
 for site in ulm bonn hof; do
     mkdir $site && "$P2POPT" keygen $site/$site.cert >$site.key || exit 99
 done
-# describe OPTION...: the three ways to give a site.
+# describe OPTION...: the sites are given as a certificate, as NAME=CERTIFICATE and as NAME=KEY. The last form has no
+# signing key, so the configuration contains only two.
 describe() {
     "$P2POPT" init --site ulm/ulm.cert --site Köln=bonn/bonn.cert --site "hof=$(cat hof.key)" --output s --force \
         --data sample:heart --problem logistic:lambda=0.1 --topology complete --method cold "$@" >hints &&
@@ -63,8 +64,8 @@ named_failure() {
 }
 check "status, logs and the summary name the other sites" named_failure
 
-# A frozen process is a slow node. It stays frozen until its share of the time is large enough to be shown.
-# On a complete graph, hof could freeze between its two messages of a round. Then ulm would wait for bonn too.
+# hof is suspended until ulm has spent at least half of its time waiting for it. The topology is a star, because on a
+# complete graph hof could freeze between its two messages of a round, and ulm would then wait for bonn too.
 slow_site() {
     describe --topology star --rounds 4000000000 --tolerance 0 --report-every 0 --round-timeout 300 || return 1
     node ulm --control control --force

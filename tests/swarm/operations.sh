@@ -2,6 +2,8 @@
 # Faults in a node's surroundings: a silent name server, output that nobody reads, and a restart after the end of the run.
 . "$SRCDIR/tests/lib/swarm_lib.sh"
 
+# With this resolver, the file far.test lists the addresses of the host of that name. Without the file, the host is
+# unknown. If it is empty, a look-up creates the file "pending" and hangs.
 cc -shared -fPIC -o resolver.so "$SRCDIR/tests/swarm/fake_resolver.c" -ldl || exit 99
 export ASAN_OPTIONS="${ASAN_OPTIONS-}:verify_asan_link_order=0"
 free_port() { python3 -c 'import socket; print(socket.create_server(("127.0.0.1", 0)).getsockname()[1])'; }
@@ -162,8 +164,10 @@ collect() {
     cat <&3 >collected &
     started="$started $!"
 }
+# is_diverted PID: the process has redirected its standard error to an internal pipe.
 is_diverted() { readlink "/proc/$1/fd/2" | grep -q '^pipe:'; }
 
+# 2000 lines are written to the node's standard error while its log is blocked, which is more than it can buffer.
 log_recovers() {
     endless --nodes 2 || return 1
     block 1.log || return 1
@@ -209,7 +213,8 @@ exec 3<&-
 # ---- restarts after the end
 
 both_exit() { node 0 && node 1 && exits "$pid0" "$1" && exits "$pid1" "$1"; }
-# Each start appends to the audit log.
+# Print the inodes and checksums of node 0's files. The checksum of sent.jsonl is omitted, as each start appends to
+# it.
 listing() { ls -Ai s/result-0 saved-0 && cksum s/result-0/* saved-0/* | grep -v sent.jsonl; }
 
 converged() {

@@ -1,5 +1,6 @@
 #!/bin/sh
-# Nodes that accept no connections, with real proxies and a real relay.
+# Nodes that accept no connections, with real proxies and a real relay. Sites 0, 1 and 3 are behind NAT, and rN is the
+# router of site N. Site 2 can get out only through $http_gate, which allows only port 443, or $socks_gate.
 . "$SRCDIR/tests/lib/swarm_lib.sh"
 . "$SRCDIR/tests/lib/sites_lib.sh"
 . "$SRCDIR/tests/lib/outbound_lib.sh"
@@ -26,8 +27,9 @@ fi
 start_proxies
 
 behind_nat() { site "$1" ip netns exec "$space-$1"; }
+# behind VARIABLE=VALUE: start site 2 with this proxy setting.
 behind() { site 2 ip netns exec "$space-2" env "$@"; }
-# The node has logged this once, although each of its edges has the trouble.
+# logs_once RANK TEXT: the node logs this warning only once, even if several of its links are affected.
 logs_once() { logs "$1" "$2" && is "$(grep -c "warning: .*$2" "$1.log")" 1 "warnings with $2"; }
 
 dead_relay() {
@@ -74,7 +76,7 @@ direct_edges() {
 }
 check "direct edges and status follow the variables, and a refusal gives one line" direct_edges
 
-# The new machine has forgotten all connections, and no packet has told the proxy.
+# Replacing the relay's namespace drops its connections without any packet that would tell the proxy.
 relay_reboots() {
     describe reboot --host relay://$relay || return 1
     for rank in 0 1 2; do site $rank ip netns exec "$space-2" env https_proxy=$http_gate; done
@@ -90,8 +92,9 @@ relay_reboots() {
 }
 check "sites behind a proxy survive a reboot of the machine of the relay" relay_reboots
 
-# slow_end PLACE DEVICE DIM OPTION...: some sites end long before the vectors of the only round have passed this device.
-# 165000 entries need 21 s, or more than three timeouts. Otherwise a sender that ends too early could still deliver them.
+# slow_end PLACE DEVICE DIM OPTION...: configure a run of one round, and limit this device to 1 Mbit/s, so that some
+# sites finish long before their vectors have arrived. Two vectors of 165000 doubles take 21 s, which is more than
+# three timeouts. With less, even a sender that exits too early could deliver them.
 slow_end() {
     where=$1 device=$2 dim=$3
     shift 3
@@ -105,7 +108,8 @@ all_hear_all() {
     done
     sites='' started=''
 }
-# The relay holds the rest of a vector after its sender has ended. It does not always deliver a megabyte.
+# The relay buffers the rest of a vector after its sender has exited. It does not always deliver a whole megabyte, so
+# these vectors are shorter.
 slow_receiver() {
     slow_end r1 lan 55000 --host relay://$relay || return 1
     behind_nat 0
@@ -120,7 +124,7 @@ slow_sender() {
     site 2 ip netns exec "$space-r3"
     all_hear_all
 }
-# The heartbeats of the other sites share the connections of its vector.
+# Site 0 accepts no connections, so the heartbeats of the others use the connections that its vectors congest.
 slow_behind_nat() {
     slow_end 3 eth 165000 --host nat,198.51.100.12,198.51.100.13 || return 1
     site 0 ip netns exec "$space-3"

@@ -46,6 +46,8 @@ later_site() {
 }
 check "a site behind NAT joins a running swarm" later_site
 
+# The handshakes of the relay and of CURVE show that the traffic was captured. No word from the data or the settings
+# may appear in it.
 unreadable() { grep -qa 'please relay' capture && grep -qa INITIATE capture && ! grep -a 'outcome\|former\|logistic' capture; }
 check "a capture at the relay has no name of a column" unreadable
 plan

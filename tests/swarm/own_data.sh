@@ -1,5 +1,6 @@
 #!/bin/sh
-# Nodes that each have a file of their own, and what becomes of them where copies of one are expected.
+# Nodes with different data files. They train together with shard=own, and are refused by shard rules that expect
+# identical copies.
 . "$SRCDIR/tests/lib/swarm_lib.sh"
 
 # Node i has the labels 0, i + 1, .. 8 (i + 1), whose mean is 4 (i + 1); x is to become the mean of them all, 8.
@@ -35,6 +36,7 @@ copies() {
         said 0.err "data differs: node " "if each node has its own data, use shard=own"
 }
 check "files that differ are no copies, and the sentence says what to do" copies
+# Node 0 now has a single row. Each of the 19 rows must have the same weight, rather than each node.
 votes() {
     printf '4,1\n' >0/mine.csv
     swarm own --problem least-squares:intercept=no --rounds 200 --tolerance 0 && is "$ends" 000 statuses &&
@@ -73,6 +75,8 @@ misspelt() {
         said 0.err 'the sites have 3 classes: "Viral", "none", "viral"' 'column "germ": node 2 has a level that differs'
 }
 check "each site is shown the classes of all sites" misspelt
+# Each feature occurs in one of the three rows. Its loss has the slope 1 / (1 + exp |x|) / 3, which must balance that
+# of the penalty, 0.1 |x|.
 one_class() {
     data=libsvm:mine.csv
     echo '1 1:1' >0/mine.csv && echo '2 2:1' >1/mine.csv && echo '2 3:1' >2/mine.csv
@@ -98,7 +102,8 @@ robust() {
 check "also with a robust aggregator" robust size 111 'node 2 has no column "area"'
 check "which accepts another order" robust area 000 "2 features"
 
-# Five sites with 100 rows. The last one has a row of 1e9, which must not decide the scaling.
+# Five sites with 100 rows. The last one has a row of 1e9, which must not decide the scaling. That site is also
+# declared to have 200 rows, which gives it the weight 200 / 600 and a warning.
 false_row() {
     pids=
     "$P2POPT" init --nodes 5 --output five --max-byzantine 1 --rows 100,100,100,100,200 --shard own --rounds 60 --tolerance 0 \

@@ -18,7 +18,7 @@ table() {
 }
 printf 'north west\nwest east\n' >net.edges
 
-# found TABLE [OPTION]...: describe the sites north, west and east. Each gets a folder with only its own key.
+# found TABLE [OPTION]...: run init for the sites north, west and east. Each gets a folder with only its own key.
 found() {
     rm -rf s north west east
     # shellcheck disable=SC2086 # It is a list.
@@ -40,7 +40,7 @@ exits() {
     is "$status" "$2" "status of $1" || { cat "$1.err"; return 1; }
 }
 all_succeed() { exits north 0 && exits west 0 && exits east 0; }
-# estimate TERM VALUE: within 1 %.
+# estimate TERM VALUE [FOLDER]: the fitted coefficient is within 1 % of this value.
 estimate() {
     awk -F, -v term="$1" -v value="$2" '$1 == term { print; found = ($2 / value - 1) ^ 2 < 1e-4 } END { exit !found }' \
         "${3:-north/result-north}/coefficients.csv"
@@ -49,6 +49,8 @@ table 1 >a.csv && table 2 'if (j % 20 == 0) bmi = "unknown"' >b.csv && table 3 >
 
 # ---- a site describes its own file
 
+# b.csv marks missing values as "unknown", and german.csv as "k.A.". The configuration must not depend on which site's
+# file init has read.
 any_founder() {
     found a.csv || return 1
     mv s/swarm.yaml first.yaml || return 1
@@ -86,7 +88,7 @@ check "a site has its own options, and its further column is ignored" own_option
 
 # ---- a bad table stops only its own site
 
-# refused FILE CAUSE TEXT...: the other sites log the cause, and only west has the texts.
+# refused FILE CAUSE TEXT...: west withdraws because of this file. East logs the general cause, and west the details.
 refused() {
     node west "$1"
     exits west 2 || return 1
@@ -129,6 +131,7 @@ classifier() { found yes.csv --problem "$1" && dry_run yes.csv && ! dry_run typo
 check "also by svm" classifier svm
 check "and by softmax with a given number of classes" classifier softmax:classes=2
 
+# Like `found`, with explicit --data, --shard and --problem options instead of --label.
 long_form() {
     form='--shard own --problem least-squares'
     found --data "$@"
@@ -164,7 +167,7 @@ check "probe finds the only key" probes
 
 # ---- codes for missing values
 
-# warned AWK CODE, or silent AWK
+# warned AWK CODE: the dry run suspects that this number stands for missing values, until --na declares it.
 warned() { table 2 "$1" >t.csv && dry_run t.csv && said err 'warning: column "bmi"' "use --na=$2" &&
     dry_run t.csv --na "$2" && ! grep warning err; }
 silent() { table 2 "$1" >t.csv && dry_run t.csv && ! grep warning err; }
@@ -234,7 +237,8 @@ nearly() {
 }
 check "the sites of a nearly collinear table write the same model" nearly
 
-# The cost depends on the duration of a job, which is a millionth of the range of its start and end.
+# The cost depends on the duration of a job, which is a millionth of the range of its start and end. The duration is
+# the former age, so `end` must get the coefficient 250.
 short_jobs() {
     for i in 1 2 3; do
         table $i | awk -F, 'NR == 1 { print "start,end,bmi,cost"; next }
@@ -261,6 +265,7 @@ check "also at sites, which know only the Hessian" jobs_at_sites
 solved() { "$P2POPT" solve 1.csv --label cost --output solved.json && said solved.json "these terms have no estimate"; }
 check "solve finds collinear columns" solved
 
+# Column x260 repeats x259, but the search for dependent terms is limited to 256 parameters.
 wide() {
     awk 'BEGIN { for (j = 0; j <= 600; j++) {
         line = j ? j % 17 : "cost"

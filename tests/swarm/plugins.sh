@@ -12,6 +12,7 @@ build() { # NAME ARGUMENT...
     shift
     cc -shared -fPIC -Wall -Wextra -Werror -I"$SRCDIR/include" -o "$output" "$@" -L"$BUILDDIR/.libs" -lp2popt
 }
+# Build the example after editing it with a sed script.
 variant() { sed "$2" "$SRCDIR/examples/plugin.c" >"$1.c" && build "$1" "$1.c"; } # NAME SCRIPT
 from_text() { printf '#include <p2popt/extension.h>\n%s\n' "$2" >"$1.c" && build "$1" "$1.c"; }
 fails() { # STATUS TEXT COMMAND...
@@ -45,6 +46,7 @@ runs() {
     done
 }
 check "run has the same solution on each transport" runs
+# With the medoid, the loss must fall from its initial ln 2 = 0.69. With the mean, the attacker makes it rise.
 aggregates() {
     for rule in mean my-medoid; do
         p2popt run --plugin plugin.so $own --aggregator $rule --byzantine shift:offset=1@3 --rounds 100 --tolerance 0 --transport sim \
@@ -63,6 +65,7 @@ check "sweep passes it on, and records it" sweeps
 check "a changed plug-in builds" variant changed 's/p2p_auto_step(m, 0.5/p2p_auto_step(m, 0.4/'
 mkdir other && cp changed.so other/plugin.so
 check "sweep does not complete the table of another build" fails 2 "different settings" sweep --plugin other/plugin.so
+# This plug-in changes its own modification time when it is loaded.
 variant moving 's/^#include <string.h>/&\n#include <utime.h>/; s/^    p2p_status st = p2p_method_register/    utime("moving.so", \&(struct utimbuf){ 1, 1 });\n&/'
 rm methods.tsv
 check "sweep stops if the file changes" fails 1 "moving.so: the file changed" sweep --plugin moving.so
@@ -119,7 +122,8 @@ versions() {
 }
 check "a version replaces the digest" versions
 
-# The guest has the file in its folder in both cases.
+# The inviter offers a run that needs the plug-in, and $guest gets the guest's exit status. plugin.so is in the
+# guest's working directory whether or not its options name it.
 meets() { # NAME OPTION-OF-THE-GUEST...
     tables=$SRCDIR/examples/plants name=$1
     shift
@@ -160,6 +164,7 @@ check "the name of another plug-in" fails 2 'plug-in changed.so: method vtable "
 
 # ---- only the command line loads code
 
+# Merely loading this library creates the file "marked".
 from_text mark '#include <stdio.h>
 __attribute__((constructor)) static void mark(void) { fclose(fopen("'"$work"'/marked", "w")); }'
 harmless() { ! "$@" && [ ! -e marked ]; }

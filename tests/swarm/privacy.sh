@@ -1,5 +1,7 @@
 #!/bin/sh
-# The limits, the consent, the dry run and the sent log of a site. See p2popt-security(7).
+# A site's privacy controls: minimum counts for its data (--limits), its operator's consent (--allow-disclosure), the
+# dry run, and the log of what it has sent (sent.jsonl). A level is a value of a categorical column. See
+# p2popt-security(7).
 . "$SRCDIR/tests/lib/swarm_lib.sh"
 
 # table SITE ROWS [AWK]: the statements may change the cells of row j.
@@ -16,6 +18,7 @@ table() {
         }
     }' >$1/mine.csv
 }
+# tables [AWK [ROWS]]: write 40 rows for each of three sites. The arguments apply only to site 1.
 tables() { rm -rf ?/out && table 0 40 && table 1 "${2:-40}" "$1" && table 2 40; }
 
 # describe NODES [OPTION]...
@@ -72,6 +75,7 @@ few_rows() {
         ! grep "10 rows" 0.err && trains --limits rows=10 && tables "$mixed" 11 && trains
 }
 check "a site needs 11 rows, unless its own operator lowers the limit" few_rows
+# Each sex has 20 rows, one fewer than site 1 demands.
 raised() { tables && refuses "a level with too few rows" 'has fewer than 21 rows' --limits level-rows=21 && sent_no_sums; }
 check "the strictest site decides for its own table" raised
 rare_value() { tables "$1" && refuses "too few rows: $2" "\"$2\" has fewer than 3 rows" && sent_no_sums; }
@@ -85,7 +89,7 @@ weights() {
     is $? 2 status && said 1.err "has 5 rows"
 }
 check "a configuration cannot give rows zero weight until too few are left" weights
-# The only complete row of site 1 would be its first vector.
+# In a consensus problem, the only complete row of site 1 would be sent as its first vector.
 values() {
     tables &&
         describe 3 --problem consensus --method choco-gossip --connect-timeout 4 --data csv:label=treated,use=glucose,missing=drop:mine.csv || return 1
@@ -100,6 +104,7 @@ no_key() {
     is $? 2 status && said 1.err '"limits"'
 }
 check "the limits cannot be set in the configuration" no_key
+# The level "other" has just the required 3 rows before half of the rows are set aside for validation.
 held_out() {
     tables 'sex = j < 3 ? "other" : sex' && describe 3 --shard own:validation=50% && waits=yes && swarm
     waits=

@@ -1,6 +1,6 @@
 #!/bin/sh
-# A star goes on without a worker that dies. One whose hub dies and does not return ends with a clear message, and goes on from its checkpoints
-# with a hub elsewhere.
+# A star continues without a worker that dies. If its hub dies and does not return, the workers exit with a clear
+# message, and the run can resume from its checkpoints with a hub elsewhere.
 . "$SRCDIR/tests/lib/swarm_lib.sh"
 
 describe() {
@@ -50,9 +50,10 @@ hub_dies() {
 }
 check "workers end without their hub, and say what to go on from" hub_dies
 
-# The new server has a different address and key, which the others learn from a new configuration. The round is the
-# last one that all nodes reached.
+# round_of CHECKPOINT: print its round, which is stored at offset 24.
 round_of() { od -An -tu4 -j24 -N4 "$1" | tr -d ' '; }
+# The new hub has a different address and key, which the others learn from a new configuration. All four nodes resume
+# from the last round that they have in common, so the result must equal that of an uninterrupted run.
 goes_on() {
     "$P2POPT" keygen other.cert >other.key && mv other.cert_secret first/node-0.cert_secret || return 1
     last=$((($(round_of saved/node-0.checkpoint) + 100)))

@@ -1,5 +1,6 @@
 #!/bin/sh
-# init and the nodes follow one plan: a swarm that init accepts reaches its first round.
+# init and the nodes derive the same run plan (method, step size rule and stopping criterion) from the settings, so a
+# swarm that init accepts reaches its first round. --seats reserves ranks for members that join later.
 . "$SRCDIR/tests/lib/swarm_lib.sh"
 
 table="--data sample:heart --shard own"
@@ -30,7 +31,7 @@ reaches_round_1() {
     grep -q '^round [1-9]' 0.log || { cat 0.log; return 1; }
 }
 
-# has_plan TEXT OPTION...
+# has_plan TEXT OPTION...: the swarm starts, and node 0 logs this text.
 has_plan() {
     line=$1
     shift
@@ -68,5 +69,6 @@ for first; do
         check "$first $second is refused, or runs" is_refused_or_runs $first $second
     done
 done
+# The count is recorded so that a newly refused combination among the 36 does not pass unnoticed.
 check "init refuses no further pairs" is $refused 10 "refused pairs"
 plan

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Nodes join a running swarm, and the swarm is a service.
+# Dynamic membership and continuous mode (a "service"). A seat is a rank that a member can take while the swarm runs.
 . "$SRCDIR/tests/lib/swarm_lib.sh"
 
 # seats FUNCTION [ARGUMENT]...: run a scenario of meeting/seats.py, which has its setup and assertions.

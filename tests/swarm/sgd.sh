@@ -1,5 +1,6 @@
 #!/bin/sh
-# Minibatches with default settings give a good model, and the same one at all nodes. See p2popt-sgd(7).
+# Minibatches with default settings give a good model, and the same one at all nodes. See p2popt-sgd(7). "gap" is f -
+# f*. The limits on it and on the accuracy are empirical.
 . "$SRCDIR/tests/lib/swarm_lib.sh"
 
 run() { "$P2POPT" run -q --json --transport sim --report-every 0 --nodes 4 "$@" >run.json 2>run.log; }
@@ -21,6 +22,7 @@ for method in auto cold dyna-cold; do
     check "more rounds give a better model with $method" more_rounds_help --method $method
 done
 
+# The step size must decay over the 100 rounds. With `stays`, no such schedule may be added.
 falls() { run $heart --rounds 100 "$@" && said run.json schedule=poly,total=100; }
 stays() { run $heart --rounds 50 "$@" && ! grep schedule=poly run.json; }
 check "the step size of byz-ef21 falls" falls --topology complete --max-byzantine 1 --tolerance 0.9
@@ -66,7 +68,8 @@ check "also with cold" ignores_units logistic:lambda=1e-3 --method cold
 has_notice() { run --data customers.csv --problem mlp:hidden=2 --rounds 2 --tolerance 0; said run.log "a neural network learns best"; }
 check "a network on raw columns gets a notice" has_notice
 
-# The noise of the labels gives a loss of 1.7e7, and the best linear model has 5e7.
+# The noise in the labels alone gives a loss of 1.7e7, and the best linear model has 5e7. The network must get about
+# halfway between them, which requires learning the product b c.
 regresses() {
     awk 'function u() { seed = seed * 16807 % 2147483647; return 2 * seed / 2147483647 - 1 }
         BEGIN { seed = 1; print "a,b,c,label"
@@ -79,6 +82,7 @@ regresses() {
 }
 check "a network for a regression gets the default SGD" regresses
 
+# Adding 1900 to the ages gives a column whose mean is far larger than its spread.
 warns_of_offset() {
     awk -F, -v OFS=, 'NR > 1 { $1 += 1900 } { print }' customers.csv >years.csv
     set -- --batch 8 --rounds 50 --method cold
@@ -142,6 +146,7 @@ equals_run() {
 }
 check "real nodes end with the same model, loss and accuracy as run" equals_run
 
+# The four sites get about 150, 150, 200 and 500 rows.
 validates_own_tables() {
     customers 1
     awk 'NR == 1 { for (i = 0; i < 4; i++) print >(i "/t.csv"); next }

@@ -13,7 +13,7 @@ patients() {
 "$P2POPT" init --nodes 2 --data sample:heart --problem ridge:lambda=1 --method gd --compressor identity --topology star \
     --rounds 1 --tolerance 0 --connect-timeout 20 --output s >hints 2>&1 || exit 99
 table=csv:label=outcome:patients.csv
-# author DATA [SHARD]
+# author DATA [SHARD]: write the configuration as its hostile author, node 0, would. `site` runs the victim, node 1.
 author() {
     rm -rf site && sed -e "s|tcp://127.0.0.1:|ipc://$work/|" -e '/^data:/d' -e '/^shard:/d' s/swarm.yaml >swarm.yaml &&
         printf 'data: "%s"\nshard: "%s"\n' "$1" "${2:-contiguous}" >>swarm.yaml
@@ -85,7 +85,8 @@ withdraws() {
     kill -9 $! && wait $!
     return $result
 }
-# A weight that is no number makes the scan blame its column, whose name is any word in the first line of the file.
+# The author names a password file as the data. Its weight column is not numeric, so the error quotes that column's
+# name, which is a secret from the first line. The author must not receive it without the site's consent.
 first_line() {
     printf 'hunter2,alice\nswordfish,bob\n' >passwords && author csv:header=yes,label=2,weight=1,site=x:passwords own &&
         withdraws "the run needs the consent" && ! grep hunter2 author.log &&

@@ -1,5 +1,6 @@
 #!/bin/sh
-# The short form `COMMAND FILE --label COLUMN`.
+# The short form `COMMAND FILE --label COLUMN`, in which the tool infers the data options and the problem from the
+# file.
 . "$SRCDIR/tests/lib/swarm_lib.sh"
 
 # table ROWS NAMES CELLS [SITE]: awk expressions give the cells of row j. x is a number, and ill has two classes.
@@ -16,7 +17,8 @@ table() {
 }
 solve() { rm -rf t-model && "$P2POPT" solve "$@" >out 2>err; }
 
-# chooses NAMES CELLS OPTIONS PROBLEM [OPTION VALUE]: the first column is the label. The printed specs give the same model.
+# chooses NAMES CELLS OPTIONS PROBLEM [OPTION VALUE]: with the first column as the label, the tool must choose these
+# data options and this problem. The equivalent options that it prints must give the same model.
 chooses() {
     table 60 "$1" "$2" >t.csv && solve t.csv --label 1 ${5-} ${6-} &&
         said err "csv:$3,missing=drop,scale=standard:t.csv" && grep -e "--problem $4\$" err &&
@@ -32,6 +34,7 @@ check "and so are ten integers" chooses y,x 'j % 10, x' label=y softmax:lambda=0
 check "also with gaps" chooses y,x 'j % 3 * 5, x' label=y,text=y softmax:lambda=0.001
 check "eleven integers are a regression" chooses y,x 'j % 11, x' label=y least-squares
 check "and so are three fractions" chooses y,x 'j % 3 / 2, x' label=y least-squares
+# The years are consecutive and "fluid" ends in "id", so both could be mistaken for identifiers.
 check "identifiers are left out, but years and fluid are not" chooses y,n,PatientID,subject,year,fluid \
     'ill, j + 1, 9000 + j * 7 % 60, "S" j % 12, 1950 + j, j * 7 % 60' label=y,skip=n/PatientID/subject logistic
 check "and so are numbers of records, but no counts" chooses y,patientid,record_no,node_number \

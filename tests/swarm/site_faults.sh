@@ -1,5 +1,7 @@
 #!/bin/sh
-# Failures that networks of hospitals report, at site 2. tests/simulation/check_hospitals.c has them on the virtual clock.
+# Failures that networks of hospitals report, at site 2. tests/simulation/check_hospitals.c has them on the virtual
+# clock. `scaled SHORT LONG` selects the real duration only with FAULTS=long. `together` waits until all three sites
+# exchange messages, and `succeeds` stops them and compares their results with a run without faults.
 . "$SRCDIR/tests/lib/swarm_lib.sh"
 . "$SRCDIR/tests/lib/sites_lib.sh"
 
@@ -44,6 +46,7 @@ new_key() {
 }
 check "a certificate is no longer accepted, and is replaced" new_key
 
+# The checkpoint folder is a file system of one page, which a single file fills.
 full_disk() {
     two_sites disk && mkdir saved-2 || return 1
     site 2 unshare -m sh -c 'mount -t tmpfs -o size=4k none saved-2 && echo >saved-2/full && exec "$@"' sh
@@ -66,7 +69,8 @@ sleeps() {
 }
 check "a computer sleeps" sleeps
 
-# The lost connections show the failure. With gd, a timeout in the last rounds would move the result.
+# The closed connections reveal the crash, so the timeout can be long. With gd, a spurious timeout in the last rounds
+# would change the result.
 root() {
     two_sites root --topology star --method gd --round-timeout 60 && site 2 && together && kill -9 $pid0 &&
         logs 1 "waiting for a neighbour" && site 0 && succeeds

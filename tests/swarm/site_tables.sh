@@ -16,6 +16,7 @@ table() {
         }
     }' >$1/mine.csv
 }
+# tables [AWK]: the statements apply only to site 1.
 tables() { table 0 40 && table 1 40 "$1" && table 2 40; }
 
 # swarm PROBLEM [OPTION]...: run three nodes with these options, until $ends has their statuses.
@@ -37,8 +38,9 @@ swarm() {
         ends="$ends$status"
     done
 }
-# withdraws CAUSE: node 1 ends, and the others learn the cause.
+# If this is set, `swarm` returns while the nodes are still running.
 waits=
+# withdraws CAUSE: node 1 exits, and the others learn the cause.
 withdraws() {
     waits=yes && swarm logistic
     waits='' && cause="node 1 has withdrawn until it is restarted: its data set $1"
@@ -109,6 +111,8 @@ robust() { # AWK WARNING
 check "the sites of a robust swarm are compared too" robust 'glucose *= 2.54; sex = j % 2 ? "F" : "M"' \
     'column "glucose": node 1 has values of a different magnitude' 'column "sex": node 1 has different levels'
 
+# names OPTION: this data option replaces skip=patient, so the names become categories. Each has two rows, below the
+# limit of three, so every site must refuse without sending them.
 names() {
     tables && columns=$1 && swarm logistic
     columns=
@@ -124,7 +128,8 @@ rare_level() {
 }
 check "one rare level stops its site, unless its operator allows it" rare_level
 
-# has MODEL GLUCOSE INTERCEPT, to the four digits of the tolerance auto. sites/unequal.py computes the numbers with scikit-learn.
+# has MODEL GLUCOSE INTERCEPT: the model has these coefficients, to the four digits of the tolerance auto.
+# sites/unequal.py computes them with scikit-learn.
 has() {
     echo $(json coefficients <$1 | json glucose) $2 $(json intercept <$1) $3 |
         awk '{ print; exit NF != 4 || ($1 / $2 - 1) ^ 2 > 1e-8 || ($3 / $4 - 1) ^ 2 > 1e-8 }'

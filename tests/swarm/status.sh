@@ -16,7 +16,7 @@ node() {
     pid=$!
     started="$started $pid"
 }
-# table WORDS: node 1 says so, with any spaces between the words.
+# table PATTERN: the status of node 1 matches, with repeated spaces squeezed. `told` waits until it does.
 table() { "$P2POPT" status node-1 | tr -s ' ' | grep -q "$1"; }
 told() { wait_for 60 table "$1" || { "$P2POPT" status node-1; return 1; }; }
 
@@ -69,7 +69,7 @@ nobody_else() {
 }
 check "nobody else can" nobody_else
 
-# scrape PATH: what the HTTP server answers, if this machine has bash to ask it.
+# scrape PATH: print the response of node 1's HTTP server, using /dev/tcp of bash.
 scrape() {
     port=$(sed -n 's|.*metrics at http://127.0.0.1:\([0-9]*\)/metrics.*|\1|p' 1.err)
     bash -c 'exec 3<>"/dev/tcp/127.0.0.1/$0" && printf "GET %s HTTP/1.0\r\n\r\n" "$1" >&3 && cat <&3' "$port" "$1"
@@ -90,6 +90,7 @@ else
     check "any other page is not found" elsewhere
 fi
 
+# A neighbour's line ends with its data rate, its number of resynchronisations and, if it is absent, the reason.
 lost() { kill -KILL $last && ends $last 60 && told "^2 absent .*/s [0-9]* [a-z]" && told "^0 live"; }
 check "one that was killed is absent, and why" lost
 back() { node 2 && last=$pid && told "^2 live .*/s [1-9][0-9]* $"; }

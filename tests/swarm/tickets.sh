@@ -1,5 +1,9 @@
 #!/bin/sh
 # p2popt invite and p2popt join as processes. Site RANK works in the folder RANK, and has the log RANK.log.
+#
+# A ticket is a single-use invitation. `ticket N` waits for the Nth one that the inviter prints. The inviter replaces
+# the ticket of a guest that drops out, so N can exceed the number of guests. `scene` starts afresh in a new folder,
+# and a test without it continues the previous meeting.
 . "$SRCDIR/tests/lib/swarm_lib.sh"
 . "$SRCDIR/tests/lib/sites_lib.sh"
 . "$SRCDIR/tests/lib/meeting_lib.sh"
@@ -27,7 +31,9 @@ refused() {
     [ ! -e stranger/swarm.yaml ] || return 1
     rm -rf stranger
 }
+# code_in RANK pair|swarm: print the last such verification code in the site's log.
 code_in() { sed -n "s/.*$2 code \([a-z2-7-]\{19,\}\).*/\1/p" "$1.log" | tail -n 1; }
+# All three sites succeed with the same swarm code and model, which matches an independent fit of all their rows.
 has_pooled_fit() {
     exits 0 0 && exits 1 0 && exits 2 0 && pooled_fit 3 check 0/mine-model/coefficients.csv || return 1
     for rank in 1 2; do
@@ -40,6 +46,7 @@ has_pooled_fit() {
 talk() {
     start "$1" "$2" sh -c 'printf "$1" | PROMPT="[y/n]" python3 "$SRCDIR/tests/lib/in_terminal.py" 300 sh -c "$2"' sh "$3" "$4"
 }
+# example COMMAND NUMBER: print this example from the command's help.
 example() { p2popt "$1" --help | sed -n '/^Usage:/q; s/^    \$ //p' | sed -n "$2p"; }
 
 # The inviter consents, and refuses the first guest.
@@ -128,6 +135,7 @@ vanishing() {
 }
 check "a guest that leaves or vanishes frees its place" vanishing
 
+# port_of TICKET: after the prefix "p2popt1", a ticket is base 32, with the inviter's HOST:PORT near its end.
 port_of() { python3 -c 'import base64, sys; t = sys.argv[1][7:].upper()
 print(base64.b32decode(t + "=" * (-len(t) % 8))[54:-4].split(b":")[1].decode())' "$1"; }
 flood() {

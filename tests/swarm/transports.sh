@@ -85,7 +85,7 @@ twice() {
 }
 check "a second signal kills the nodes" twice
 
-# insists TRANSPORT: the signals come until the process has ended.
+# insists TRANSPORT: send SIGINT repeatedly until the process has exited.
 insists() {
     "$P2POPT" run --transport "$1" --nodes 4 --problem consensus:dim=200000 --method dgd --optimum none --quiet \
         --rounds 100000000 --tolerance 0 --report-every 2 --output "insists-$1" >"$1.out" 2>&1 &

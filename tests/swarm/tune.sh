@@ -1,11 +1,13 @@
 #!/bin/sh
-# p2popt tune: what it finds, that it is what a run does, and how it ends.
+# p2popt tune, which compares settings in simulated trials: its choices, their agreement with real runs, and its
+# errors. In a simulated network, "bandwidth" limits each link, and "line" all links of a node together.
 . "$SRCDIR/tests/lib/swarm_lib.sh"
 
 problem="--nodes 4 --topology ring --problem ridge:lambda=1e-1 --data sample:heart --seed 3"
 
 # The time limit is never reached, and no CPU time is measured. The results thus do not depend on the machine.
 tune() { "$P2POPT" tune --seconds 600 --transport sim:latency=0.03,line=1e5 "$@" 2>tune.err; }
+# both NAME OPTION...: tune twice, with JSON output in NAME.json and text in NAME.out.
 both() {
     name=$1
     shift
@@ -17,8 +19,9 @@ check "some candidates reach the gap, and others end when they cannot win" decid
 again() { tune $problem --gap 1e-6 --json | cmp - best.json; }
 check "the same trials with the same ends" again
 
-# as_promised NAME: the command in NAME.out, on real processes, sends what the best trial in NAME.json did, and ends there.
+# best_of NAME KEY: print this number of the best trial in NAME.json.
 best_of() { sed -n 's/.*"best":{[^}]*"'"$2"'":\([0-9.e+-]*\).*/\1/p' "$1.json"; }
+# as_promised NAME: on real processes, the command printed in NAME.out takes the rounds and bits of the best trial.
 as_promised() {
     eval "\"$P2POPT\" $(sed -n 's/^  p2popt //p' "$1.out") --json" >real.json 2>real.err || { cat real.err; return 1; }
     is "$(json rounds <real.json)" "$(best_of "$1" rounds)" rounds &&
@@ -66,23 +69,28 @@ done
 
 # best NETWORK OPTION...
 best() { network=$1 && shift && tune --quiet --transport "sim:$network" "$@"; }
+# High latency favours few rounds, and thus a complete graph without compression. Low bandwidth rules that out.
 links() {
     set -- --nodes 8 --problem consensus:dim=200 --gap 1e-3
     best latency=0.1,line=1e9 "$@" >far.out && said far.out "--topology complete" "--compressor identity" &&
         best latency=0.001,line=1e4 "$@" >thin.out && ! grep -e "complete.*identity" thin.out
 }
 check "the answer depends on the links" links
+# first NETWORK OPTION...: print the simulated seconds of a single trial of gd.
 first() {
     network=$1 && shift
     tune --trials 1 --gap 1e-6 --json --nodes 5 --problem quadratic:dim=500 --method gd --transport "sim:$network" "$@" >first.json &&
         best_of first seconds
 }
+# Each of four connections gets 1e4 / 4 = 2500, so the time lies between those for links of 3000 and 2200.
 shared() { below "$(first bandwidth=3000)" "$(first line=1e4)" && below "$(first line=1e4)" "$(first bandwidth=2200)"; }
 check "four connections share the line of a node" shared
 headers() { set -- --nodes 2 --problem quadratic:dim=2 && below "$(first latency=0.01 "$@")" "$(first line=1e4 "$@")"; }
 check "short messages fill a line with their headers" headers
+# The slow node takes 10 * 0.01 s per gradient, which delays the rounds more than 0.09 s at every node.
 slow() { below "$(first compute=0.09)" "$(first compute=0.01,slow=10)" && below 0 "$(first cpu=1)"; }
 check "a slow node and the CPU time count" slow
+# If only latency costs time, compression can save bits but no seconds.
 bits() {
     set -- $problem --method cold --compressor identity --compressor topk:k=3
     best latency=1 "$@" >seconds.out && said seconds.out identity &&

@@ -27,6 +27,8 @@ fit() {
     done
 }
 
+# The prediction must be 2 * 100 - 1.5 * 0. This row is far from the data, so it exposes errors in the coefficients
+# that cancel on the training rows.
 converges() {
     printf 'height,span\n100,0\n' >row.csv
     fit && is "$ends" 00 statuses && said 0.out "Status          converged" && said 1.out '"outcome": "converged"' &&

@@ -1,5 +1,7 @@
 #!/bin/sh
-# Sites from tickets wait for two weeks. None waits without knowing why.
+# A site that cannot start withdraws, which means that it tells the others why before it exits. They would otherwise
+# wait without explanation for the connect-timeout, which is two weeks in a swarm made from tickets. The tests share
+# one swarm.
 . "$SRCDIR/tests/lib/swarm_lib.sh"
 . "$SRCDIR/tests/lib/sites_lib.sh"
 . "$SRCDIR/tests/lib/meeting_lib.sh"
@@ -33,7 +35,7 @@ wrong_cell() {
 check "they learn that it cannot be read, and no cell" wrong_cell
 cp whole.csv 2/mine.csv
 
-# fails_by OPTION VALUE: each start has its own line.
+# fails_by OPTION VALUE: node 2 fails because of this option, and node 0 must log one more withdrawal than before.
 fails_by() {
     set -- "$@" "$(grep -c 'has withdrawn.*its disk may be full' 0.log)"
     node 2 "$1" "$2" && exits 2 1 && logs 0 "has withdrawn.*its disk may be full" &&
@@ -49,7 +51,8 @@ interrupted() {
 }
 check "a site that is interrupted before the rounds says so" interrupted
 
-# The log is a pipe, so that the limit for files does not apply to it. The first sum needs a line in the sent log.
+# A file size limit of 0 stands for a full disk. Node 2 hits it when it records its first statistics in the sent log.
+# Its ordinary log is a pipe, to which the limit does not apply.
 full_disk() {
     mkfifo pipe && start pipe . cat pipe && kill $pid0 && exits 0 143 || return 1
     start 2 2 sh -c 'trap "" XFSZ; exec "$@" 2>../pipe' sh p2popt node --swarm ../swarm.yaml \

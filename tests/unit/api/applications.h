@@ -1,4 +1,9 @@
-/* Three applications with one node each, connected by sockets. They use only the public interface. */
+/*
+ * Three applications with one node each, connected by sockets. They use only the public interface.
+ *
+ * Each node minimises a quadratic whose minimiser has the entries rank + i % 5, so the swarm's optimum is that of
+ * node 1. The curvatures lie between 1 and 2.
+ */
 #ifndef APPLICATIONS_H
 #define APPLICATIONS_H
 
@@ -23,11 +28,12 @@ typedef struct {
 extern application apps[NODES];
 extern p2p_swarm *swarm;
 
-/** Make the swarm from keys and values in turn, and fill the configs. */
+/** Create the swarm from alternating setting names and values, and initialise `apps`. */
 #define DESCRIBE(...) describe((const char *const[]){ __VA_ARGS__, NULL })
 void describe(const char *const *settings);
 void close_apps(void);
 
+/* open_own creates a node for an application-driven loop, and open_callback one that calls `gradient` itself. */
 p2p_status open_own(application *self);
 p2p_status open_callback(application *self);
 void open_all(p2p_status (*open)(application *));

@@ -1,4 +1,7 @@
-/* Application-driven loops, in which the caller computes the gradients. */
+/*
+ * Application-driven loops, in which the caller computes the gradients. The three `apps` minimise quadratics with
+ * three layers of 64 bytes each, and error_of is the distance from their common optimum.
+ */
 #include "applications.h"
 
 #include <p2popt/internal/listing.h>
@@ -14,6 +17,7 @@ keep_solution(void *user, const p2p_report *r)
     memcpy(expected[r->rank], r->x.data, sizeof *expected);
 }
 
+/* Fills `expected` with the results of the same swarm on the simulator, with gradient callbacks. */
 static p2p_status
 simulate_callbacks(void)
 {
@@ -31,7 +35,7 @@ check_solutions(const char *method)
     }
 }
 
-/* Returns a word of the refusal, or NULL for a method that needs only gradients. */
+/* Returns text from the error for a method that needs more than gradients, and otherwise NULL. */
 static const char *
 further_need(const char *method)
 {
@@ -81,6 +85,7 @@ open_background(application *self)
     return open_own(self);
 }
 
+/* This chunk size makes each layer a separately sent part. run_until submits the layers one by one, last first. */
 START_TEST(layers_are_reported_to_parts)
 {
     static const char *const methods[] = { "ef21", "cold", "acold" };
@@ -117,6 +122,7 @@ expect_no_warning(void *user, int level, size_t rank, const char *line)
     ck_assert_msg(level > 1, "node %zu: %s", rank, line);
 }
 
+/* Each of the 256 layers is sent separately, so every round produces a burst of messages. */
 START_TEST(the_messages_of_many_parts_fit_into_the_queues)
 {
     DESCRIBE("method", "gt", "rounds", "3", "chunk-size", "1");
@@ -184,6 +190,10 @@ refuse_absence(void *user, const p2p_report *r)
     ck_assert(r->absent == 0 || r->end != P2P_END_NONE);
 }
 
+/*
+ * Application 0 pauses for three timeouts, while its background thread keeps the links alive. With a straggler
+ * timeout (_i = 1) the result depends on timing, so it is not compared.
+ */
 START_TEST(a_pause_beyond_the_timeout_loses_no_neighbour)
 {
     DESCRIBE("method", "cold", "straggler-timeout", _i ? "auto" : "never", "rounds", "30", "round-timeout", "1",
@@ -209,6 +219,7 @@ descend(application *self)
         self->x[i] -= 0.25 * self->g[i];
 }
 
+/* The shortened struct has no gradient buffer, which tells the node that the application updates x itself. */
 START_TEST(a_custom_optimiser_updates_x_in_place)
 {
     DESCRIBE("method", "cold:step=1", "rounds", "300");
@@ -244,6 +255,7 @@ open_in_place(application *self)
     return open_own(self);
 }
 
+/* Submitting the updated layers one at a time must give the same bits as submitting the whole model. */
 START_TEST(single_layers_give_the_same_result)
 {
     static const struct {
@@ -289,7 +301,7 @@ note_refusal(void *user, int level, size_t rank, const char *line)
     refused |= strstr(line, "updated in place") != NULL;
 }
 
-/* Their windows would differ. */
+/* Node 0 updates x in place, and node 1 supplies gradients. The loop ends when the handshake logs this mismatch. */
 START_TEST(updates_in_place_and_gradients_do_not_mix)
 {
     DESCRIBE("method", "dgd:step=1", "topology", "complete");
@@ -314,6 +326,7 @@ use_the_swarm(application *self)
         mean_rank[self->config.rank] = rank;
 }
 
+/* All nodes must start from node 0's initial point, and find that the mean of the ranks 0, 1 and 2 is 1. */
 START_TEST(own_loops_share_the_first_model_and_a_mean)
 {
     DESCRIBE("method", "ef21:step=0.25", "compressor", "identity", "topology", "complete", "rounds", "200");
@@ -329,6 +342,7 @@ END_TEST
 
 /* ---- one thread */
 
+/* Polls with a short timeout. Answers a request first with an infinite gradient, and then with the correct one. */
 static void
 try_next(application *self)
 {
@@ -339,7 +353,7 @@ try_next(application *self)
     if (self->event.kind != P2P_EVENT_GRADIENT)
         return;
     ck_assert_mem_eq(self->event.x.data, self->x, sizeof self->x);
-    ck_assert(self->event.draw == self->event.round || self->event.round == 0); /* the test for noise has two */
+    ck_assert(self->event.draw == self->event.round || self->event.round == 0); /* the noise test draws twice */
     if (self->event.round > 0) { /* until the test for noise has ended, this could be a minibatch to skip */
         compute(self);
         self->g[WIDTH + 2] = INFINITY;
@@ -388,7 +402,10 @@ START_TEST(timeouts_and_refused_gradients_do_not_change_the_result)
 }
 END_TEST
 
-/* Without the dual vectors of the first problem, one round would move the iterates by about the step size. */
+/*
+ * After convergence, the optimum moves by 1e-3, and the next round must already reduce that error. If the dual
+ * vectors were reset, this round would move the iterates by about the step size.
+ */
 START_TEST(a_changed_problem_is_solved_from_the_last_state)
 {
     double x[DIM];

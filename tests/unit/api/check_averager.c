@@ -1,4 +1,8 @@
-/* Applications that use an averager on the simulator. A fault is injected at each message of a few steps in turn. */
+/*
+ * Four trainers run gradient descent on the simulator, with an averager (a fault-tolerant all-reduce) for their
+ * gradients. After CALM_STEPS steps without faults, the tests inject a crash or a cut link at each message of a step
+ * in turn. The surviving replicas of the model must stay identical. A "storm" is a run with many random faults.
+ */
 #include "core/node/stepping.h"
 #include "core/transport/sim/sim_network.h"
 #include "runner.h"
@@ -22,7 +26,7 @@ typedef struct {
     int has_extra_layer;
     double slow_gradient; /* additional seconds for the gradient after the calm steps */
     int stops;            /* it asks all nodes to stop after the calm steps */
-    unsigned taken;
+    unsigned taken;       /* how often it has copied the model from another node */
     p2p_status status;
     char error[512];
 } trainer;
@@ -75,6 +79,7 @@ is_early(void)
     return p2p_averager_look(trainers[0].averager)->steps >= CALM_STEPS;
 }
 
+/* Called for each packet. Starts any fault that is due, and returns 0 to drop the packet. */
 static int
 fate(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
 {
@@ -136,7 +141,7 @@ start(trainer *self)
     begin(self, P2P_TASK_SETTLE);
 }
 
-/* The minimiser of a node is its rank times the index of the entry. */
+/* Entry i of a node's minimiser is rank * i / DIM. */
 static void
 begin_step(trainer *self)
 {
@@ -183,6 +188,7 @@ compute_gradient(trainer *self)
     pause_for(self, is_due ? 1 + self->slow_gradient : 1);
 }
 
+/* Handles an event. A trainer repeats SETTLE, a gradient of one second and STEP, and finally runs LEAVE. */
 static void
 follow(trainer *self, p2p_averager_event event)
 {
@@ -286,7 +292,10 @@ run(void)
     close_swarm();
 }
 
-/* Exactly the nodes of this set have left in order, with equal bits, and near the mean of their minimisers. */
+/*
+ * Exactly the nodes in this set have finished normally, with identical models near the mean of their minimisers. The
+ * average entry of that mean is about half the mean rank.
+ */
 static void
 expect_replicas(unsigned set)
 {
@@ -323,7 +332,10 @@ START_TEST(one_crash_needs_no_copy_of_the_state)
 }
 END_TEST
 
-/* The second node fails in the same step, or while the others repeat it. */
+/*
+ * The second node fails in the same step, or while the others repeat it. A survivor may then have to copy the model,
+ * but there must be fewer such copies than half the number of runs.
+ */
 START_TEST(two_crashes_leave_equal_replicas)
 {
     unsigned taken = 0;
@@ -360,6 +372,7 @@ START_TEST(a_latecomer_gets_the_state)
 }
 END_TEST
 
+/* Node 2 restarts after 200 s, when the others have long finished their 60 steps. */
 START_TEST(a_node_that_comes_after_the_end_fails)
 {
     open_swarm((scene){ .outage = 200, .cut_from = NOBODY });
@@ -389,7 +402,10 @@ START_TEST(all_nodes_continue_when_the_link_works_again)
 }
 END_TEST
 
-/* Two restarted nodes fail if they reach only each other. */
+/*
+ * Nodes 0 and 1 are never killed, and must finish. Nodes 2 and 3 may fail if both restart and reach only each other,
+ * because neither then has the model.
+ */
 START_TEST(a_storm_ends_with_equal_replicas_or_an_error)
 {
     unsigned set = 0;
@@ -404,7 +420,7 @@ START_TEST(a_storm_ends_with_equal_replicas_or_an_error)
 }
 END_TEST
 
-/* The others would wait at most 60 s for a failed node. */
+/* The gradient takes 300 s, far longer than the 60 s that the others would wait for a failed node. */
 START_TEST(a_slow_gradient_is_awaited)
 {
     open_swarm((scene){ .cut_from = NOBODY });

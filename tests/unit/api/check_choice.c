@@ -1,4 +1,6 @@
-/* The API for the automatic choice and its candidates. */
+/*
+ * The automatic choice of method, compressor and topology. choice.given lists the settings that the user has fixed.
+ */
 #include "runner.h"
 
 #include <p2popt/internal/all.h>
@@ -41,6 +43,7 @@ candidates(const char *method)
     return listed;
 }
 
+/* Profiling asks for one vector per round, so it gets cold instead of its accelerated form acold. */
 START_TEST(a_profile_has_no_momentum)
 {
     choice.one_vector = _i;
@@ -49,6 +52,7 @@ START_TEST(a_profile_has_no_momentum)
 }
 END_TEST
 
+/* A service is a swarm in continuous mode (rounds=never). */
 START_TEST(a_service_gets_no_method_that_ends_by_itself)
 {
     ck_ok(p2p_swarm_set(swarm, "problem", _i ? "lasso" : "logistic:lambda=0"));
@@ -107,6 +111,9 @@ START_TEST(candidates_suit_the_problem)
 }
 END_TEST
 
+/*
+ * A candidate reads METHOD/COMPRESSOR/TOPOLOGY, with empty fields for what is not varied. Churn rules out the star.
+ */
 START_TEST(a_named_method_gets_each_suitable_topology)
 {
     static const char *const given[] = { "topology", NULL };
@@ -120,7 +127,7 @@ START_TEST(a_named_method_gets_each_suitable_topology)
 }
 END_TEST
 
-/* The keys name the problem, as for p2popt init. */
+/* The problem is known only from the settings, as in p2popt init. The graph is sparse, so the method must gossip. */
 START_TEST(max_byzantine_follows_the_graph_and_keeps_a_given_method)
 {
     static const char *const given[] = { "method", NULL };

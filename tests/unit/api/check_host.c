@@ -9,7 +9,7 @@
 
 static atomic_int calls, flushed;
 
-/* ---- the time of callbacks */
+/* ---- when callbacks are called */
 
 static p2p_status
 count_start(void *user, p2p_vec x)
@@ -92,6 +92,7 @@ check_no_gradient_yet(void *user, uint32_t round)
     ck_assert_int_eq(((application *)user)->gradients > 0, round > 0);
 }
 
+/* There is one gradient per round. gt and dyna-cold need one more, which must not be computed before round 0. */
 START_TEST(gradients_are_computed_only_in_rounds)
 {
     static const char *const methods[] = { "cold", "gt", "dyna-cold:decay=0.99" };
@@ -116,7 +117,7 @@ START_TEST(a_node_without_neighbours_fails_without_a_report)
 }
 END_TEST
 
-/* ---- leaving. The timeout of these swarms is an hour */
+/* ---- leaving. The round timeout is an hour, so a test hangs if any node waits for it */
 
 START_TEST(a_node_leaves_although_its_neighbours_hang)
 {
@@ -151,7 +152,7 @@ START_TEST(a_destroyed_node_informs_its_neighbours)
 }
 END_TEST
 
-/* The last application always has work to do, because it does not wait for messages. */
+/* Once node 0 is alone, it never has to wait for a message. It must still notice that node 1 wants to rejoin. */
 START_TEST(a_busy_node_admits_a_neighbour)
 {
     DESCRIBE("rounds", "4000000000");
@@ -179,6 +180,7 @@ END_TEST
 
 /* ---- threads */
 
+/* Records whether the thread flushes denormal numbers to zero, a mode that the library must not leave switched on. */
 static void
 note_flushing(void *unused)
 {

@@ -8,7 +8,7 @@
 enum { DIM = 3 };
 static const double share[] = { 1 };
 
-/* f(x) = |x - (3, 4, 5)|^2 / 2 */
+/* Minimises f(x) + sum_k w_k (x_k - t_k)^2 / 2 for f(x) = |x - (3, 4, 5)|^2 / 2. */
 static p2p_status
 solve(void *user, const double *w, const double *t, double *x)
 {
@@ -20,6 +20,9 @@ solve(void *user, const double *w, const double *t, double *x)
 
 static const p2p_local_vt table = { .size = sizeof table, .dim = DIM, .budgets = 1, .share = share, .solve = solve };
 
+/*
+ * The budget holds x[0] at the only node's share of 1. The other entries are free, and take their preferred values.
+ */
 START_TEST(a_node_gives_its_own_variables)
 {
     p2p_node_config config = { .size = sizeof config };
@@ -98,7 +101,10 @@ run_three(const char *rounds, const outcome *from)
     return st;
 }
 
-/* Each node wants 3 and gets 1. */
+/*
+ * Each node prefers x[0] = 3 but gets its share of 1, so the price (the multiplier of the budget) is 3 - 1 = 2. Two
+ * rounds find it only with a warm start.
+ */
 START_TEST(a_report_has_the_prices_and_a_warm_start)
 {
     outcome solved[3];

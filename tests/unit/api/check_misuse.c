@@ -126,6 +126,9 @@ START_TEST(models_refuse_null)
 }
 END_TEST
 
+/*
+ * The mistakes accumulate, and each new one is detected before the earlier ones. The model has 3 layers of 8 entries.
+ */
 START_TEST(invalid_own_loops_are_refused)
 {
     p->own.layer_count = 2;
@@ -203,6 +206,10 @@ START_TEST(a_callback_cannot_step_or_destroy_its_node)
 }
 END_TEST
 
+/*
+ * A longer struct stands for a caller built with newer headers, and is accepted if the unknown members are zero. A
+ * shorter one stands for an older caller, so nothing beyond its size may be read.
+ */
 START_TEST(a_config_may_be_shorter_or_longer)
 {
     struct {
@@ -221,6 +228,7 @@ START_TEST(a_config_may_be_shorter_or_longer)
 }
 END_TEST
 
+/* The value 7 lies beyond the declared sizes, and must survive. `older` is an array of shortened p2p_neighbour. */
 START_TEST(results_are_truncated_to_the_callers_struct_size)
 {
     p2p_event event = { .size = offsetof(p2p_event, round), .round = 7 };
@@ -278,6 +286,7 @@ no_reply(void *user)
     return NULL;
 }
 
+/* p2p_swarm_run uses one config for all nodes, so it rejects the struct members that apply to a single node. */
 START_TEST(a_whole_swarm_refuses_the_members_of_one_node)
 {
     const p2p_identity identity = { 0 };
@@ -322,6 +331,7 @@ START_TEST(a_simulator_refuses_a_record)
 }
 END_TEST
 
+/* The size in bytes of SIZE_MAX / 4 + 5 doubles would wrap around to 32. */
 START_TEST(a_size_that_overflows_is_refused)
 {
     const p2p_layer huge = {

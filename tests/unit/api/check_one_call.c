@@ -10,6 +10,10 @@
 
 static size_t calls, failing_call;
 
+/*
+ * Each node pulls entry rank % 2 towards rank + 1, so the optimum is (1, 2) with two nodes and (2, 3) with four. The
+ * call with the number failing_call fails.
+ */
 static p2p_status
 bowl(void *user, size_t rank, const double *x, double *g)
 {
@@ -68,6 +72,7 @@ round_bowl(void *user, size_t rank, const double *x, double *g)
     return P2P_OK;
 }
 
+/* With three nodes, f - f* = (x[0] - 1)^2 + 1.5 (x[1] - 1)^2. verdict.figure must be an upper bound on it. */
 START_TEST(a_declared_convexity_gives_a_bound)
 {
     p2p_solve_config problem = {
@@ -82,7 +87,7 @@ START_TEST(a_declared_convexity_gives_a_bound)
     problem.convexity = -1;
     ck_assert_int_eq(p2p_solve_in_process(&problem, 3, x, &verdict), P2P_EINVAL);
     ck_assert_ptr_nonnull(strstr(p2p_last_error(), "convexity is -1"));
-    /* An application from before this member has other bytes in its place. */
+    /* A caller compiled before `convexity` was added has a shorter struct, so the invalid value must be ignored. */
     problem.size = offsetof(p2p_solve_config, convexity);
     ck_ok(p2p_solve_in_process(&problem, 3, x, &verdict));
     ck_assert_int_ne(verdict.measure, P2P_MEASURE_BOUND);
@@ -104,6 +109,7 @@ START_TEST(batch_declares_stochastic_gradients)
 }
 END_TEST
 
+/* The curvatures differ by a factor of 1e12. The honest optimum is (1, 1e6), and node 3 sends a false gradient. */
 static p2p_status
 narrow_bowl(void *user, size_t rank, const double *x, double *g)
 {
@@ -122,7 +128,7 @@ START_TEST(a_robust_call_settles_in_any_units)
     p2p_verdict verdict = { .size = sizeof verdict };
 
     ck_ok(p2p_solve_in_process(&problem, 4, x, &verdict));
-    /* Node 3 has a false gradient, so the certificate excludes it. */
+    /* `covered` is a bit mask of the nodes that the certificate includes, here 0 to 2. */
     ck_assert_int_eq(verdict.outcome, P2P_APPROXIMATE);
     ck_assert(verdict.proof == P2P_PROOF_GIVEN && verdict.covered[0] == 7 && verdict.baseline == P2P_LIKE_ONE_SITE);
     ck_assert_double_eq_tol(x[0], 1, 1e-6);
@@ -137,7 +143,10 @@ sensor(void *user, size_t rank, const double *x, double *g)
     return P2P_OK;
 }
 
-/* Three of four normal readings often agree by chance, which must not discredit the fourth. */
+/*
+ * The readings are normal, with mean 21 and deviation 0.2. Three of four often agree closely by chance, which must
+ * not make the certificate exclude the fourth. One false alarm in 20 runs is allowed.
+ */
 START_TEST(four_honest_sensors_succeed)
 {
     double readings[4];
@@ -171,7 +180,10 @@ broken_bowl(void *user, size_t rank, const double *x, double *g)
     return P2P_OK;
 }
 
-/* With a given step size, the first gradient is evaluated in the rounds, and otherwise during start-up. */
+/*
+ * With a given step size, the first gradient is evaluated in the rounds, and otherwise during start-up. The result
+ * covers nodes 1 to 4 (mask 0x1e), whose mean is 2.5. Two broken nodes exceed max-byzantine.
+ */
 START_TEST(a_broken_node_is_one_of_the_tolerated_faults)
 {
     size_t broken = 1;
@@ -207,6 +219,7 @@ loss_of_bowl(void *user, size_t rank, const double *x, double *value)
     return failing_call > 0 ? p2p_fail(P2P_EUSER, "the sensor is broken") : P2P_OK;
 }
 
+/* The curvature is 1, so a step size above 2 makes the loss grow. That fails the run, unless the tolerance is 0. */
 START_TEST(a_loss_that_has_risen_is_not_converged)
 {
     static const char *const settings[] = { "method=dgd:step=2.2 rounds=6",
@@ -243,6 +256,11 @@ loss_of_shared_bowl(void *user, size_t rank, const double *x, double *value)
     return loss_of_bowl(user, 0, x, value);
 }
 
+/*
+ * The run starts at the minimiser of the smooth loss, so any move raises it. Only the divergent step size 3 may be
+ * reported as no better than the start, and only with a tolerance. In the other rows, the move is due to a tiny
+ * gradient error, the penalty or the constraint.
+ */
 START_TEST(a_rise_allows_for_the_prox_and_for_rounding)
 {
     static const struct {
@@ -283,7 +301,10 @@ chain(void *user, size_t rank, const double *x, double *g)
     return P2P_OK;
 }
 
-/* A tiny entry need not be solved within the limit, but must not be mistaken for 0. */
+/*
+ * The tolerance is relative to each entry, yet a solution with an entry of exactly 0 must converge. With an entry of
+ * 1e-10, the run may hit the round limit, but must not succeed by mistaking it for 0.
+ */
 START_TEST(a_zero_entry_does_not_defeat_the_tolerance)
 {
     double best[CHAIN_DIM] = { _i == 0 ? 0 : 1e-10 }, x[CHAIN_DIM] = { 0 };
@@ -303,6 +324,7 @@ START_TEST(a_zero_entry_does_not_defeat_the_tolerance)
 }
 END_TEST
 
+/* The second argument is the number of sites that may be missing. */
 START_TEST(success_needs_a_verdict_and_enough_sites)
 {
     const p2p_verdict empty = { .size = sizeof empty };
@@ -343,7 +365,10 @@ START_TEST(the_last_check_has_the_loss_and_the_slope)
 }
 END_TEST
 
-/* The nodes probe the gradient in their start and in their checks. No failure may get lost there. */
+/*
+ * The nodes also evaluate gradients during start-up and convergence checks. A failure at any of these calls must end
+ * the run at once, and leave x unchanged.
+ */
 START_TEST(each_failure_of_the_gradient_ends_the_call)
 {
     double x[2] = { 9, 9 };
@@ -634,7 +659,10 @@ solve_as_node_1(void *status)
     return NULL;
 }
 
-/* Node 0 is cancelled in its wait for node 1, and in its rounds. Node 1 then waits for its return. */
+/*
+ * Node 0 is cancelled first while it waits for node 1 to start, and then during the rounds. Node 1 is cancelled while
+ * it waits for node 0 to return.
+ */
 static void
 cancel_real_nodes(double *x, p2p_verdict *verdict)
 {
@@ -695,7 +723,9 @@ solve_as_real_node(void *argument)
     return NULL;
 }
 
-/* In the second iteration, node 0 stops a run that would not end by itself. */
+/*
+ * The mean of x^2 and (x - 1)^2 has the minimum 0.25. With _i = 1, node 0 stops a run that would not end by itself.
+ */
 START_TEST(real_nodes_report_their_run)
 {
     const char *settings = _i == 0 ? NULL : endless.settings;
@@ -770,6 +800,7 @@ count_method(void *user, const p2p_report *report)
     calls += report->end != P2P_END_NONE;
 }
 
+/* "seed" stands for no relevant setting. The rows for "method" first set another one, which "auto" must undo. */
 START_TEST(the_reports_name_the_default_method)
 {
     p2p_node_config config = { .size = sizeof config, .on_report = count_method, .user = &_i };

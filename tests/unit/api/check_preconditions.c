@@ -121,6 +121,7 @@ START_TEST(nodes_compare_their_sets)
 }
 END_TEST
 
+/* The lower bound of a box defaults to 0. */
 START_TEST(the_spelling_of_a_set_does_not_count)
 {
     tables[0].set = tables[1].set = "(box:lo=0,hi=10)";
@@ -129,6 +130,9 @@ START_TEST(the_spelling_of_a_set_does_not_count)
 }
 END_TEST
 
+/*
+ * Callbacks can be compared only by their results. Node 2 gets another l1 weight or bound, at three different scales.
+ */
 START_TEST(nodes_compare_the_results_of_prox)
 {
     static const double pairs[][2] = { { 1e-5, 2e-5 }, { 1, 1.05 }, { 5000, 6000 } };
@@ -186,6 +190,7 @@ products_of(const char *method, const char *options)
     return products[0];
 }
 
+/* These methods send a Hessian update with probability p, so p = 0.25 must save more than half of the products. */
 START_TEST(a_silent_round_computes_no_hessian)
 {
     const char *method = _i == 0 ? "newton-bag" : "newton-cbag";
@@ -213,7 +218,7 @@ START_TEST(a_key_pair_needs_encryption)
 }
 END_TEST
 
-/* A tunnel whose far end has not started. */
+/* Accepts each connection and closes it at once, like a tunnel whose far end has not started. */
 static void *
 close_connections(void *listener)
 {
@@ -237,6 +242,7 @@ stop_at_explanation(void *user, int level, size_t rank, const char *line)
     p2p_node_stop(waiting);
 }
 
+/* The notice must describe what the endpoint does, without suggesting that a key is wrong. */
 START_TEST(a_closed_connection_accuses_nobody)
 {
     struct sockaddr_in at = { .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };

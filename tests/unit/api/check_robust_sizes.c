@@ -113,7 +113,10 @@ gradient_of_mean(void *user, size_t rank, const double *x, double *g)
     return P2P_OK;
 }
 
-/* Few sites with one parameter often agree by chance. The intended rate of alarms is 1 %. */
+/*
+ * An alarm is a missing certificate, or one that excludes an honest site. With few sites and one parameter, some
+ * often agree by chance, which makes the others look like outliers. The intended rate of alarms is 1 %.
+ */
 START_TEST(honest_means_rarely_raise_an_alarm)
 {
     enum { RUNS = 100 };

@@ -57,6 +57,7 @@ run_and_save(void)
     return saved;
 }
 
+/* Resumes the finished nodes from the checkpoints of SAVED_ROUND, and expects the same final bits. */
 static void
 check_resumption(const char *method)
 {
@@ -91,6 +92,7 @@ START_TEST(every_method_resumes_exactly_or_refuses_to_save)
 }
 END_TEST
 
+/* Saving is refused in round 0, and must succeed once per node in SAVED_ROUND. */
 START_TEST(methods_for_training_can_be_saved)
 {
     const char *const methods[] = { "sgd", "choco", "cold", "nesterov", "acold:gossip=0.2,dual=0.02" };
@@ -103,6 +105,7 @@ START_TEST(methods_for_training_can_be_saved)
 }
 END_TEST
 
+/* The method rescales its error feedback before it asks for the gradient, and a resumed round would do so again. */
 START_TEST(a_rescaled_error_is_not_saved)
 {
     DESCRIBE("method", "sgd:ef-rescale=yes,schedule=inv,slope=0.1", "compressor", "sign", "rounds", "9", "search",
@@ -112,7 +115,7 @@ START_TEST(a_rescaled_error_is_not_saved)
 }
 END_TEST
 
-/* These methods send before their first gradient. */
+/* A method that sends before the round's first gradient must refuse to save if sending has changed its state. */
 static const struct {
     const char *method, *compressor, *topology;
     size_t saved;

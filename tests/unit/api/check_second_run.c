@@ -28,7 +28,10 @@ step(application *self)
     poll(NULL, 0, self->event.kind == P2P_EVENT_WAIT);
 }
 
-/* The other nodes do not read meanwhile, so the hellos wait beside the last messages of the first node. */
+/*
+ * Steps only this node until it has sent its handshake (HELLO) to both neighbours. They will then find it queued
+ * together with the last messages of the application's previous node.
+ */
 static void
 send_hellos(application *self)
 {
@@ -51,6 +54,10 @@ begin_first_run(const char *rounds)
         step(apps);
 }
 
+/*
+ * Application 0 leaves for good, in each of three ways, and opens a new node. That node must not join the old run: it
+ * computes nothing until the others have reopened too, and then does all the rounds.
+ */
 START_TEST(a_node_that_has_left_begins_a_new_run)
 {
     begin_first_run("20");

@@ -11,7 +11,7 @@ static char many_sets[MANY * 24];
 static double lower[DIM], upper[DIM];
 static unsigned outside[NODES]; /* entries of points that have left the set */
 
-/* Layer i has one entry, from 0 to i + 1. */
+/* Layer i has a single entry, which is constrained to [0, i + 1]. */
 static void
 make_many(size_t count)
 {
@@ -67,7 +67,7 @@ static const double caps[] = { 0.5, 0.5, 0.25, 0 }, floors[] = { 0.25, -1, 0, 0.
 static const struct {
     const char *set;
     const double *lower, *upper;
-    double result[4], gap; /* of the point (4, -4, 4, -4), and of the operator (1, -1, 1, -1) at 0; NaN: no gap */
+    double result[4], gap; /* NaN: no gap */
 } projections[] = {
     { NULL, low, high, { 2, -2, 2, 0 }, 8 },
     { NULL, low, NULL, { 4, -2, 4, 0 }, NAN },
@@ -78,6 +78,10 @@ static const struct {
     { "simplex|simplex", floors, caps_of_pairs, { 0.5, 0.5, 0.75, 0.25 }, 1.5 },
 };
 
+/*
+ * `result` is the proximal point of (4, -4, 4, -4). `gap` is the duality gap at 0 for F = (1, -1, 1, -1), which is
+ * the maximum of -F'y over the set: -1 + 8 + 1 + 0 in the first row. Unbounded sets have none.
+ */
 START_TEST(bounds_clip_each_entry)
 {
     const p2p_dtype type = _i % 2 ? P2P_F32 : P2P_F64;
@@ -119,7 +123,10 @@ assert_nearest(const double *v, const double *x, const double *least, const doub
     ck_assert_double_eq_tol(sum, 1, 1e-14);
 }
 
-/* Some points have ties, a huge offset or one huge entry. Some sets are a single point. */
+/*
+ * Some points have ties, a huge offset or one huge entry. Some sets are a single point. The projection x of v solves
+ * the variational inequality with F = x - v, so its duality gap must vanish.
+ */
 START_TEST(a_simplex_with_bounds_has_an_exact_projection_and_gap)
 {
     static const p2p_layer layer = { .name = "w", .rows = ASSETS, .cols = 1, .offset = 0, .flags = 0 };
@@ -197,7 +204,10 @@ play(void *user)
     return NULL;
 }
 
-/* The solution has x = clip(x - F(x)). The mean operator is that of node 1. x_0 = -7 is outside the set. */
+/*
+ * The solution satisfies x = clip(x - F(x)). The mean operator is that of node 1. x_0 = -7 is outside the set.
+ * Nevertheless, no point at which F is requested may be infeasible.
+ */
 START_TEST(an_app_loop_solves_a_game_on_a_set)
 {
     pthread_t threads[NODES];
@@ -233,6 +243,7 @@ START_TEST(an_app_loop_solves_a_game_on_a_set)
 }
 END_TEST
 
+/* F(z) = (z[2] - 1, z[3] + 2, 3 - z[0], -z[1]). On z >= 0, every solution begins with (3, 0, 1). */
 static p2p_status
 rotate(void *user, p2p_view z, const size_t *idx, size_t count, p2p_vec f)
 {
@@ -291,7 +302,11 @@ START_TEST(the_restart_cycles_of_a_vi_respect_a_custom_prox)
 }
 END_TEST
 
-/* The unused entry has a huge size. In the last row, only the duality gap shows that it is the best reply. */
+/*
+ * The backward error is the largest |F_k| / sizes[k] that no bound or penalty balances: 0.02 / 2 in the first row,
+ * and 1e8 / 1e9 in the second. A constant F has no effect on a simplex. In the last row, the huge size of the zero
+ * entry hides that it is the best reply, so the error is (duality gap / sum_k x_k sizes[k])^2 = (1 / 2)^2.
+ */
 START_TEST(the_backward_error_counts_forces_that_the_set_does_not_hold)
 {
     static const struct {
@@ -312,7 +327,7 @@ START_TEST(the_backward_error_counts_forces_that_the_set_does_not_hold)
 }
 END_TEST
 
-/* Only the last entry differs, which no text of the handshake has. */
+/* The sets differ only in the bound of the last entry, which the handshake does not spell out. */
 START_TEST(neighbours_compare_the_whole_set)
 {
     DESCRIBE("method", "nids", "rounds", "5");

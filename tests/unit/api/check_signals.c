@@ -63,7 +63,7 @@ set_up(void)
     descriptors = count_descriptors();
 }
 
-/* Each thread of the library and of ZeroMQ has a descriptor. */
+/* Each thread of the library and of ZeroMQ holds a descriptor, so the count also reveals leaked threads. */
 static void
 tear_down(void)
 {
@@ -184,6 +184,7 @@ ask_in_vain(const char *endpoint)
     return p2p_swarm_ask(swarm, NULL, endpoint, 0.1, &health) == P2P_ETIMEDOUT ? P2P_OK : P2P_EIO;
 }
 
+/* The peer never answers, so the wait is interrupted many times before it expires. */
 START_TEST(a_signal_does_not_repeat_a_request)
 {
     void *context = zmq_ctx_new(), *silent = zmq_socket(context, ZMQ_DEALER);
@@ -202,7 +203,7 @@ START_TEST(a_signal_does_not_repeat_a_request)
 }
 END_TEST
 
-/* ---- a meeting. Only the first thread gets the signals */
+/* ---- an invitation. Only the main thread gets the signals, so it takes each role in turn */
 
 typedef struct {
     p2p_meeting meeting;

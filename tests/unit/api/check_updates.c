@@ -3,6 +3,7 @@
 
 Suite *updates_suite(void);
 
+/* What an application submits: a gradient, the whole updated model, or the updated layers one by one. */
 typedef enum { GRADIENT, WHOLE, LAYERS_FIRST } style;
 
 static p2p_simulator *simulator;
@@ -40,6 +41,7 @@ close_all(void)
     p2p_simulator_destroy(&simulator);
 }
 
+/* Takes a gradient step, and stores it in g too, so that every style describes the same update at step size 1. */
 static void
 update(application *self)
 {
@@ -116,7 +118,11 @@ keep_first_point(const application *self)
         memcpy(after_pause[self->config.rank], self->x, sizeof self->x);
 }
 
-/* The longer pause exceeds the time after which a node would start from its own model. */
+/*
+ * Node 2 rejoins while its neighbours are paused with two of their three layers submitted. It must get the next
+ * complete model of one of them, and not a mixture of two rounds. The longer pause exceeds the time after which a
+ * node would start from its own model.
+ */
 START_TEST(a_node_that_joins_gets_the_model_of_one_round)
 {
     DESCRIBE("method", _i % 2 ? "cold:step=1" : "choco:step=1", "topology", "complete", "compressor", "sign");
@@ -186,7 +192,10 @@ run_history(style how, int row, int history, const char *rounds, double out[NODE
     close_all();
 }
 
-/* A failure resets dual vectors of cold. With updates, this acts one round earlier, so only the limits are equal. */
+/*
+ * A failure resets dual vectors of cold (rows 2 to 4). With updates in place, the reset takes effect one round
+ * earlier, so these runs agree only after convergence, and get 1500 rounds.
+ */
 START_TEST(updates_give_the_result_of_gradients)
 {
     const int row = _i / HISTORIES, history = _i % HISTORIES;
@@ -207,7 +216,7 @@ pause_in_round_5(const application *self)
     paused[self->config.rank] = self->event.round == 5;
 }
 
-/* The end of the run comes between two reports. */
+/* The node is disconnected after one layer has been submitted. It must not write a partly updated model to x. */
 START_TEST(an_end_between_two_layers_leaves_x_alone)
 {
     double x[DIM];

@@ -1,4 +1,7 @@
-/* A callback throws an exception through the library. The process keeps its denormal numbers, and no lock stays. */
+/*
+ * A callback throws an exception through the library, which must release its locks and stop flushing denormal numbers
+ * to zero.
+ */
 #undef NDEBUG
 #include <p2popt.h>
 
