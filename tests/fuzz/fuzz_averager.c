@@ -1,5 +1,5 @@
 /*
- * Three averagers exchange their messages, and the input forges some of them. This file replaces channel/channel.c.
+ * Three averagers exchange their messages, and the input forges some of them. This file replaces all_to_all.c.
  *
  * The first byte chooses the compressor, the hops, the second page, and a node with an old state. After it, a node takes one
  * byte for each of its tasks, and the network takes one for each forgery and one for the end of a hop.

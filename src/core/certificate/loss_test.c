@@ -1,13 +1,13 @@
 /*
- * Computes the fallback certificate, which needs no derivatives. With up to f Byzantine sites, it is
+ * Computes the fallback certificate (loss_test.h), which needs no derivatives. With up to f Byzantine sites, it is
  *
  *     max over S of (loss of the model x on S) / (loss of a constant prediction on S)
  *
  * where S ranges over the sets obtained by removing up to f of the covered sites.
  *
- * The loss test (loss_test.h). Each site reports its label means, which are class frequencies in classification, and
- * their total weight, the "mass". Pooling averages the means by mass, with a cap on each mass, and the result defines
- * the constant prediction.
+ * Each site reports its label means, which are class frequencies in classification, and their total weight, the
+ * "mass". Pooling averages the means by mass, with a cap on each mass, and the result defines the constant
+ * prediction.
  */
 #include "core/certificate/loss_test.h"
 

@@ -129,8 +129,8 @@ p2pi_hold_nothing(p2pi_comm *comm, uint8_t delays)
 }
 
 /*
- * Estimate the unknown dual vectors from the node's gradient. The gradient determines a single unknown dual vector.
- * If several are unknown, they split the remainder equally, which is a worse guess.
+ * Estimate the unknown dual vectors from the node's gradient. A single one is determined by it. If several are
+ * unknown, they split the remainder equally, which is a worse guess.
  *
  * Within a restart cycle, the gradient correction makes 0 the best guess. Any other value would persist while the
  * neighbour is absent and shift the optimum of that cycle. Test:

@@ -90,8 +90,8 @@ has_same_shape(const pool_entry *m, p2pi_layers layers, const p2p_shape *shape)
 }
 
 /*
- * Let the compressors of a list use the pool's scratch memory. The first member is new. An all-reduce needs its
- * arrays in several hops, so private members keep their own.
+ * Let the shared compressors, of which the first has just been added, use the pool's scratch memory. An all-reduce
+ * needs its arrays in several hops, so private members keep their own.
  */
 static void
 share_scratch(p2pi_pool *self)

@@ -40,9 +40,7 @@ take_memory(p2pi_screening *self, p2pi_states *states)
     return memory.data != NULL ? p2pi_state_add(states, "aggregator", P2PI_STATE_OWN, memory, NULL) : P2P_OK;
 }
 
-/*
- * Open the aggregator for a root. A worker opens the aggregator too, so that it refuses the same specs as the root.
- */
+/* Open the aggregator. A worker opens it only briefly, so that it refuses the same specs as the root. */
 p2p_status
 p2pi_screening_init(p2pi_screening *self, p2pi_group *group, const char *spec, p2p_view shape, p2pi_states *states)
 {

@@ -198,8 +198,8 @@ p2pi_transfer_unwrap(const p2pi_transfer *self, uint32_t sender, p2pi_message *m
 }
 
 /*
- * Returns env with the quantiser's range fitted to x, if the message carries a range. The range of the trailer is a
- * float. A threshold holds every vector, so it gets half of the largest entry.
+ * Returns env with the quantiser's range fitted to x, if the message carries a range. The range is rounded to a
+ * float. A compressor without a finite range, such as a threshold, gets half of the largest entry.
  */
 static p2p_env
 fit_range(const p2pi_transfer *self, p2p_env env, p2p_view x)

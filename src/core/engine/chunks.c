@@ -71,7 +71,7 @@ has_rates(const p2pi_part *whole, const p2pi_transfer *t)
     return problem->optimiser.size > 0 && t->plain && t->shape.dim == problem->layer_count;
 }
 
-/* Returns true if every compressor behaves equivalently when applied to chunks of this length. */
+/* Returns true if every transfer can be split into chunks of this length; see fits(). */
 bool
 p2pi_chunks_fit(const p2pi_part *whole, size_t entries)
 {

@@ -14,7 +14,7 @@
 static const unsigned SCATTER_PRIME = 2654435761u;
 
 /*
- * Returns the marginal entry for the costs sign * g. A selection without a sort. The prime scatters the pivots, so
+ * Returns the marginal entry for the costs sign * g, by selection without sorting. The prime scatters the pivots, so
  * that sorted entries need no more passes than others.
  */
 size_t

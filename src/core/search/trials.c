@@ -233,8 +233,8 @@ with_scaled_curvature(p2pi_surrogate_config shape, double curvature)
 }
 
 /*
- * Returns the speed of a hard trial with L times `curvature`. `one_block` makes the nodes almost equal. Nodes that
- * are almost equal make the same compression errors, which then add up.
+ * Returns the speed of a hard trial with L times `curvature`. `one_block` makes the nodes almost equal, so that they
+ * make the same compression errors, which then add up.
  */
 static double
 hard_speed(p2pi_trials *self, const p2pi_factors *factors, double curvature, bool one_block)

@@ -1,7 +1,7 @@
 /*
  * Computes and merges the "size" of each feature: the binary exponent of its root mean square, over its non-zero
- * values (`of_values`) and over all rows (`of_rows`) (column_sizes.h). A feature that is frequently non-zero also
- * keeps its mean and variance.
+ * values (`of_values`) and over all rows (`of_rows`). A feature that is frequently non-zero also keeps its mean and
+ * variance.
  */
 #include "tables/data/column_sizes.h"
 
@@ -115,8 +115,8 @@ take_mean(const p2pi_column_sizes *self, size_t *next, size_t k)
 }
 
 /*
- * Returns the mean and variance of two groups of rows together. share: of the rows of b. Source: Chan, Golub,
- * LeVeque, The American Statistician 37(3), 1983.
+ * Returns the mean and variance of two groups of rows together. `share` is the fraction of the rows that belong to b.
+ * Source: Chan, Golub, LeVeque, The American Statistician 37(3), 1983.
  */
 static p2pi_column_mean
 pool(p2pi_column_mean a, p2pi_column_mean b, double share)

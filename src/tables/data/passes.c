@@ -1,4 +1,4 @@
-/* Reports the passes over a data file to the observer of this thread (p2popt/internal/reading.h) (passes.h). */
+/* Reports the passes over a data file to the observer of this thread (passes.h, p2popt/internal/reading.h). */
 #include "tables/data/passes.h"
 
 #include <p2popt/internal/reading.h>

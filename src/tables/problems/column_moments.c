@@ -1,4 +1,4 @@
-/* One site's contribution to the column preconditioner (core/aggregate/column_precond.h) (column_moments.h). */
+/* One site's contribution to the column preconditioner (core/aggregate/column_precond.h). */
 #include "tables/problems/column_moments.h"
 
 p2pi_grant

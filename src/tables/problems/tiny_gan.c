@@ -42,7 +42,7 @@ log_tail(double t)
     return -((t > 0 ? t : 0) + log1p(exp(-fabs(t))));
 }
 
-/* psi'a of a real sample, psi'(theta + z) of a generated one. */
+/* The discriminator's score psi'a_j for real sample j. */
 static double
 real_score(const gan *s, const double *x, size_t j)
 {

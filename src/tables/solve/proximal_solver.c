@@ -25,8 +25,8 @@
 /* The iteration ends after this many consecutive checks without progress below ROUNDING_LEVEL. */
 enum { STALLS_MAX = 5 };
 /*
- * Relative to max(initial residual, 1): a residual that may consist of rounding errors, and the largest of a
- * solution.
+ * Relative to max(initial residual, 1): a residual that may consist of rounding errors, and the largest that is
+ * accepted.
  */
 static const double ROUNDING_LEVEL = 1e-12, ACCEPTED_RESIDUAL = 1e-8;
 

@@ -104,7 +104,7 @@ p2pi_orthonormalise(double *m, size_t n, size_t columns)
     }
 }
 
-/* Fill m with standard normal numbers. Drawn row by row, kept column by column. */
+/* Fill m with standard normal numbers, which are drawn row by row but stored column by column. */
 void
 p2pi_low_rank_normals(const p2p_env *env, uint32_t node, uint32_t round, size_t rows, size_t columns, double *m)
 {

@@ -21,7 +21,9 @@ p2pi_chebyshev_start(p2pi_chebyshev *self, p2p_context *m, const char *name)
     return p2p_duals_for(m, self->mix, name, &self->d);
 }
 
-/* ((sqrt kappa - 1) / (sqrt kappa + 1))^hops, where kappa is the condition number of I - W. */
+/*
+ * ((sqrt kappa - 1) / (sqrt kappa + 1))^hops, where kappa is the ratio of the extreme non-zero eigenvalues of I - W.
+ */
 double
 p2pi_chebyshev_rate(const p2pi_chebyshev *self, int64_t hops)
 {

@@ -440,7 +440,7 @@ take_segments(reduction *self, bool reduce)
 
 /*
  * Pass the result of a phase to the compressor. After a failure, nodes may have added different summands in an
- * earlier phase. This sum may then be invalid.
+ * earlier phase, so an invalid sum abandons the all-reduce without an error.
  */
 static p2p_status
 end_phase(reduction *self)

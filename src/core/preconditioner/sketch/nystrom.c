@@ -5,7 +5,7 @@
  *     Q = orthonormal basis of H (random signs),   Q'H Q = U diag(w) U'
  *     c = LEVEL_SHARE min |w|,                     V = (H - c I) Q U diag|w - c|^(-1/2)
  *
- * Builds the Nystrom sketch one gradient at a time. The first probes optionally search for the step length h, the
+ * This Nystrom sketch is built one gradient at a time. The first probes optionally search for the step length h, the
  * next multiply H by random sign vectors (one power iteration), and the last multiply it by the basis Q.
  */
 #include "core/preconditioner/sketch/nystrom.h"

@@ -5,8 +5,8 @@
  *
  * c is the origin of the restart cycle, g the mean gradient there, and w_i the weight of this node.
  *
- * Maps points and gradients between x and z (coordinates.h). T has three forms: the scales alone, a matrix (active_face.h),
- * or a sketch (sketch_map.h).
+ * This file maps points and gradients between x and z (coordinates.h). T has three forms: the scales alone, a matrix
+ * (active_face.h), or a sketch (sketch_map.h).
  *
  * A prox with step size 0 serves as the projection onto the feasible set.
  */

@@ -153,8 +153,8 @@ p2pi_zmq_apply(int (*call)(void *, const char *), void *socket, const char *endp
 }
 
 /*
- * Converts a queue limit from messages to pieces. ZeroMQ counts each piece as a message. It adds the limits of two
- * queues in an int.
+ * Converts a queue limit from messages to pieces, each of which ZeroMQ counts as a message. The result is capped
+ * because ZeroMQ adds the limits of two queues in an int.
  */
 static int
 in_pieces(size_t messages, size_t longest)

@@ -71,8 +71,8 @@ pass_on(p2pi_checker *self, size_t from)
 }
 
 /*
- * Request no matrix until the run is several times as long, and clear the history of the checks. The history is
- * cleared because residuals replace the Newton steps.
+ * Request no matrix until the run is several times as long, and clear the history of the checks, because residuals
+ * replace the Newton steps.
  */
 void
 p2pi_check_postpone_matrix(p2pi_checker *self)
