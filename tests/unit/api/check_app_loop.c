@@ -452,7 +452,7 @@ app_loop_suite(void)
     tcase_add_test(tc, the_messages_of_many_parts_fit_into_the_queues);
     tcase_add_loop_test(tc, a_pause_beyond_the_timeout_loses_no_neighbour, 0, 2);
     tcase_add_test(tc, a_custom_optimiser_updates_x_in_place);
-    tcase_add_loop_test(tc, single_layers_give_the_same_result, 0, 13);
+    tcase_add_loop_test(tc, single_layers_give_the_same_result, 0, 14);
     tcase_add_test(tc, updates_in_place_and_gradients_do_not_mix);
     tcase_add_test(tc, own_loops_share_the_first_model_and_a_mean);
     tcase_add_loop_test(tc, a_blocking_mean_includes_the_nodes_that_ask, 0, 2);
