@@ -39,7 +39,10 @@ weigh(size_t count, double nu, const double *r, double *c)
         c[i] /= total;
 }
 
-/* r_i = ||v_i - z||^2 from the products; false if one of them is left with less than a share `lost` of its terms. */
+/*
+ * Computes r_i = ||v_i - z||^2 from the inner products. Returns false if cancellation leaves some r_i below `lost`
+ * times the size of its terms.
+ */
 static bool
 distances_from_products(size_t count, const double *pair, const double *c, double lost, double *r)
 {

@@ -15,7 +15,8 @@
 static const p2p_option gts_options[] = { P2PI_OPTIONS_ATTACKER_WEIGHT(0), { .key = NULL } };
 
 /*
- * The neighbour at the boundary keeps a part of its weight. A rounding error must leave no weight to a huge vector.
+ * The neighbour at the cut-off keeps part of its weight. A remainder of at most 1e-12 counts as a rounding error and
+ * is dropped, because it could multiply an attacker's huge vector.
  */
 static void
 gts_apply(const p2pi_rule_input *rows, p2pi_scratch *s, p2p_vec z)

@@ -136,6 +136,7 @@ p2pi_aggregator_tolerance(const char *spec, size_t neighbours, size_t *count)
     return st;
 }
 
+/* Finds the fewest vectors, including the local one, that the chain accepts, or limit + 1 if it needs more. */
 p2p_status
 p2pi_aggregator_minimum(const char *spec, size_t limit, size_t *count)
 {
@@ -194,6 +195,7 @@ p2pi_aggregator_is_weighted(const char *spec)
     return rule_has_trait(spec, P2PI_RULE_WEIGHTED);
 }
 
+/* Each vector that was refused as invalid counts as one of the f attackers, so fewer remain to be tolerated. */
 size_t
 p2pi_chain_attackers(const p2pi_chain_member *member, size_t refused)
 {

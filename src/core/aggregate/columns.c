@@ -19,6 +19,9 @@ enum { GROUP = 4 }; /* rows that columns_add takes at a time */
 /* Call the kernel of the type. */
 #define BOTH(type, f32_call, f64_call) ((type) == P2P_F32 ? (f32_call) : (f64_call))
 
+/*
+ * Returns the index of the first entry that is NaN or exceeds P2PI_LARGEST in magnitude, or x.dim if there is none.
+ */
 size_t
 p2pi_columns_unsound(p2p_view x)
 {
@@ -31,6 +34,7 @@ columns_left(size_t dim, size_t at)
     return dim - at < P2PI_COLUMNS ? dim - at : P2PI_COLUMNS;
 }
 
+/* Returns the block of row j that starts at entry `at`. An incomplete last block is zero-padded in `spare`. */
 const void *
 p2pi_columns_at(const p2pi_rule_input *rows, size_t j, size_t at, void *spare)
 {
@@ -39,8 +43,8 @@ p2pi_columns_at(const p2pi_rule_input *rows, size_t j, size_t at, void *spare)
     const char *from = (const char *)rows->row[j] + at * size;
 
     /*
-     * A walk over blocks visits many rows in turn, more than the processor follows on its own. The next block goes to
-     * the second cache: beside this one it would not fit the first.
+     * The kernels interleave more rows than the hardware prefetcher can track. Prefetch the next block into the
+     * L2 cache, because it would not fit into L1 together with the current one.
      */
     for (size_t byte = P2PI_COLUMNS * size; byte < 2 * P2PI_COLUMNS * size && at + 2 * P2PI_COLUMNS <= rows->dim;
          byte += CACHE_LINE)
@@ -77,7 +81,7 @@ p2pi_columns_store(p2p_vec z, size_t at, const double *block)
          columns_store_f64(n, block, (double *)z.data + at));
 }
 
-/* Terms c_i v_i that wait to be added together, while the sum is in a register. */
+/* A batch of terms c_i v_i, which are added in one pass so that the sum can stay in a register. */
 typedef struct {
     double c[GROUP];
     const void *row[GROUP];
@@ -131,6 +135,7 @@ p2pi_columns_blend(const p2pi_rule_input *rows, const double *c, p2p_vec z)
     }
 }
 
+/* z = v_0 + sum_j c_j (v_j - v_0) for the rows v_j. */
 void
 p2pi_columns_pull(const p2pi_rule_input *rows, const double *c, p2p_vec z)
 {
@@ -150,6 +155,7 @@ p2pi_columns_pull(const p2pi_rule_input *rows, const double *c, p2p_vec z)
     }
 }
 
+/* r_j = |v_j - sum_i c_i v_i|^2 for each row v_j. */
 void
 p2pi_columns_spread(const p2pi_rule_input *rows, const double *c, double *r)
 {

@@ -91,7 +91,10 @@ p2pi_paired_products(const p2pi_rule_input *rows, double *block, double *pair)
     mirror_upper_triangle(rows->count, pair);
 }
 
-/* With z the median, or row 0: |v_j| <= |v_0| + |v_0 - z| + |v_j - z|, entry by entry. */
+/*
+ * Returns true if the pairwise values prove that no entry exceeds P2PI_LARGEST. Each term of the entrywise bound
+ * |v_j| <= |v_0| + |v_0 - z| + |v_j - z| is limited to a quarter of it, where z is the median or row 0.
+ */
 bool
 p2pi_paired_are_sound(const p2pi_rule_input *rows, const double *pair)
 {

@@ -79,9 +79,7 @@ load_column(const p2pi_rule_input *rows, size_t first, size_t k, double *value)
             rows->type == P2P_F32 ? (double)((const float *)rows->row[j])[at] : ((const double *)rows->row[j])[at];
 }
 
-/*
- * Count the rows at the places from `low` to before `high` in the order of the keys. Equal keys share their places.
- */
+/* Sorts the rows by key, and adds 1 to the share of those at positions low to high - 1. Ties split the credit. */
 static void
 count_places(size_t count, const double *key, size_t *index, size_t low, size_t high, p2p_share *share)
 {
@@ -181,7 +179,10 @@ p2pi_shares_keep(size_t count, const p2p_share *out, p2p_share *in)
 
 /* ---- the warning */
 
-/* A short gradient has a small share too, and so has a distant vector in a geometric median. Neither is left out. */
+/*
+ * A small share alone is no reason to warn, because a short gradient or a distant vector in a geometric median has
+ * one without being excluded. The site must also have been rejected more than half of the time.
+ */
 int
 p2p_share_warning(const p2p_site_share *site, char *text, size_t cap)
 {

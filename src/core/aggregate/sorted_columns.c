@@ -15,7 +15,10 @@ enum { GROUP = 16 }; /* rows sorted in registers */
 #define KERNELS "core/aggregate/sorted_columns.inc"
 #include "core/base/numeric/both_types.inc"
 
-/* The mean that sorted_middle's sum is one of. */
+/*
+ * For one block of columns, averages the rows from `first` on without the `cut` smallest and `cut` largest values of
+ * each column. With `own`, row 0 is included untrimmed.
+ */
 static void
 middle_mean(const p2pi_rule_input *rows, size_t at, size_t first, size_t cut, bool own, double *sorted, double *mean)
 {
@@ -54,13 +57,13 @@ sorted_distances_to(const double *centre, size_t count, const double *value, dou
             distance[j * P2PI_STRIDE + k] = fabs(value[j * P2PI_STRIDE + k] - centre[k]);
 }
 
-/* Eight values side by side, and what a comparison of them gives: all bits or none. */
+/* A SIMD vector of eight doubles, and the result of comparing two of them: all bits of a lane set, or none. */
 typedef double lanes __attribute__((vector_size(64), may_alias));
 typedef int64_t masks __attribute__((vector_size(64), may_alias));
 
 /*
- * One pass that leaves out the value of largest distance in each column; the rest keep their order and move up.
- * The value on its way out is carried down the rows, and handed on to a row at no smaller distance.
+ * Removes the value with the largest distance from each column, as in one pass of bubble sort: the farthest value so
+ * far is carried down the rows, and swapped for any that is at least as far.
  */
 P2PI_CLONES static void
 sorted_drop_farthest(size_t count, double *distance, double *value)

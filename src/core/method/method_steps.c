@@ -64,6 +64,7 @@ p2pi_received_sum(p2p_context *m, p2p_collective *c, p2p_vec z)
     return count;
 }
 
+/* z = w_ii z + sum_j w_ij v_j, where v_j is the vector received from neighbour j. */
 void
 p2pi_add_neighbours(p2p_context *m, p2p_collective *c, p2p_vec z)
 {

@@ -4,8 +4,8 @@
 enum { USUAL = 500 }; /* rounds between restarts; chosen empirically */
 
 /*
- * Without a set, or with strong monotonicity, the last iterate converges as fast by itself.
- * Test: matrix_games_are_solved_on_their_simplices.
+ * Restarts help only for constrained or regularised VIs that are not strongly monotone. Otherwise the last iterate
+ * converges just as fast without them. Test: matrix_games_are_solved_on_their_simplices.
  */
 static bool
 restarts_help(const p2p_context *m)

@@ -54,7 +54,10 @@ options_fit(const p2p_method_options *o)
            (p2pi_prox_parse(&prox, p2pi_span_of(o->prox.s)) == P2P_OK && p2pi_prox_is_free(&prox));
 }
 
-/* A quadratic does not predict the step size of other optimisers. That of Adam depends on the scale of x. */
+/*
+ * Only the method's default optimiser is searched, because a quadratic does not predict the step size of others.
+ * Adam's, for example, depends on the scale of x.
+ */
 static bool
 optimiser_fits(const p2p_entry *entry, const void *values)
 {
@@ -87,7 +90,10 @@ value_of(const p2p_method_options *values, const p2p_option *o)
     return *(const double *)((const char *)values + o->offset);
 }
 
-/* The caller frees out->values, also after an error. */
+/*
+ * Lists the step-like options that are set to auto, or none if the surrogate cannot model the run. The caller frees
+ * out->values, also after an error.
+ */
 static p2p_status
 find_unknowns(const p2pi_engine_config *config, unknowns *out)
 {

@@ -62,7 +62,10 @@ delay_of(const p2pi_miniature *self, const p2p_compressor *compressor, double *d
     return P2P_OK;
 }
 
-/* A sparsifier without constants shows its fraction of entries by the size of a message. */
+/*
+ * A sparsifier's lag is the inverse of the fraction of entries that it sends, estimated from the message size if
+ * delta is unknown.
+ */
 static double
 lag_of(const p2pi_miniature *self, const p2p_compressor_constants *c, double delay)
 {
@@ -76,7 +79,7 @@ lag_of(const p2pi_miniature *self, const p2p_compressor_constants *c, double del
     return c->traits & P2P_ABSOLUTE ? 1 : USUAL_LAG;
 }
 
-/* An engine has filled the pool with the compressors of the method. */
+/* Finds the largest delay and lag of the method's compressors, which creating an engine has put into the pool. */
 static p2p_status
 measure_compressors(p2pi_miniature *self)
 {
@@ -194,7 +197,10 @@ p2pi_miniature_parameters(const p2pi_miniature *self, const p2pi_factors *factor
     return st;
 }
 
-/* The formula of an option may use earlier options. That of the step size may use all others, so it comes last. */
+/*
+ * Finds the factors that produce the `wanted` parameter values. They are solved for in order, because an option's
+ * formula may use earlier options. The step size (index 0) may depend on all others, so it comes last.
+ */
 p2p_status
 p2pi_miniature_factors(const p2pi_miniature *self, const p2pi_parameters *wanted, p2pi_factors *out)
 {

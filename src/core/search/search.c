@@ -1,4 +1,9 @@
-/* A pattern search on a logarithmic grid. Source: Hooke, Jeeves, Journal of the ACM 8(2), 1961. */
+/*
+ * A pattern search on a logarithmic grid. Source: Hooke, Jeeves, Journal of the ACM 8(2), 1961.
+ *
+ * It looks for factors that multiply the values of a method's automatic formulas, judging each candidate by trial
+ * runs on a synthetic quadratic (trials.h). P2PI_FORMULAS has every factor equal to 1.
+ */
 #include "core/search/search.h"
 
 #include "core/base/numeric/flush.h"

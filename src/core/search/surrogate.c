@@ -42,6 +42,7 @@ struct p2pi_surrogate {
 
 /* ---- gradient and error */
 
+/* The last block also takes the entries that are left over. */
 static size_t
 end_of_block(const p2pi_surrogate *self, size_t first)
 {
@@ -116,6 +117,7 @@ gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
     return P2P_OK;
 }
 
+/* For a consensus problem, node i starts at x* + b_i, so that the mean of the initial points is x*. */
 static p2p_status
 start_apart(void *user, p2p_vec x)
 {
@@ -200,7 +202,10 @@ draw_reflection(p2pi_surrogate *self, size_t dim, double *normal)
     p2p_vec_scale((p2p_vec){ normal, dim, P2P_F64 }, 1 / sqrt(normal[0]));
 }
 
-/* Blocks of one entry would have only the eigenvalue L. Every third one therefore gets a small eigenvalue. */
+/*
+ * Draws node 0's Hessian. Each block has one eigenvalue L, and a golden-ratio sequence spreads the others upwards
+ * from mu on a logarithmic scale. If the blocks have only one entry, every third gets a small eigenvalue.
+ */
 static void
 draw_first_hessian(p2pi_surrogate *self)
 {
@@ -238,7 +243,10 @@ draw_other_hessian(p2pi_surrogate *self, term *t)
     }
 }
 
-/* The pairs take turns: the fastest rotation, a slower one, one that differs between the nodes, and none. */
+/*
+ * The 2 x 2 blocks cycle through four kinds: the fastest rotation, a slower one, one whose direction differs between
+ * the nodes, and no rotation.
+ */
 static void
 draw_game(p2pi_surrogate *self, term *t)
 {
@@ -267,7 +275,10 @@ curvature_at(const p2pi_surrogate *self, size_t j)
     return self->block > 1 && block % 2 == 1 ? self->is.smoothness : self->of->eigenvalue[j];
 }
 
-/* v = H^power u, with the Hessian of node 0 and a random unit vector u. A single eigenvalue L gets half of u. */
+/*
+ * v = H^power u, for node 0's Hessian H and a random unit vector u. With one block, the only direction with the
+ * eigenvalue L gets about half of |u|^2.
+ */
 static void
 draw_scaled(p2pi_surrogate *self, double power, double *v)
 {

@@ -111,7 +111,10 @@ shorten(p2pi_trials *self, const p2pi_engine_config *config, double diagonal)
     return false;
 }
 
-/* The dimension matters only to compressors. */
+/*
+ * Opens the smallest surrogate on which the compressors behave as they do on the real vector. Returns false if that
+ * vector is too long to search for, or the method rejects the surrogate.
+ */
 static bool
 choose_dimension(p2pi_trials *self, const p2pi_engine_config *config, double diagonal)
 {
@@ -282,7 +285,10 @@ p2pi_trials_confirm(p2pi_trials *self, const p2pi_factors *factors, double speed
 
 /* ---- stability */
 
-/* The time -1 corresponds to an error of up to e^2 times the initial one. A trial that is too long shows nothing. */
+/*
+ * Classifies a trial by its gradient-flow time, which is negative if the error has grown: -1 corresponds to a factor
+ * of up to e^2. A trial that exhausts its budget is inconclusive, and counts as converging.
+ */
 static p2pi_outcome
 outcome_on(p2pi_trials *self, const p2pi_surrogate_config *shape, const p2pi_factors *factors, double rounds,
            bool strict)
@@ -318,7 +324,10 @@ p2pi_trials_endure(p2pi_trials *self, const p2pi_factors *factors)
            P2PI_DIVERGES;
 }
 
-/* A step size that does not follow from L, as that of Adam, depends on the scale of x, which is unknown. */
+/*
+ * Returns true if the automatic step size is roughly proportional to 1 / L. Any other step size, such as Adam's,
+ * depends on the scale of x, which the surrogate does not model.
+ */
 static bool
 step_follows_curvature(p2pi_trials *self)
 {

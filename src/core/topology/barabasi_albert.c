@@ -23,7 +23,10 @@ chosen(const p2pi_edges *out, size_t first, uint32_t v)
     return false;
 }
 
-/* Join the new node to m different ones; a random end of a random edge is one in proportion to its degree. */
+/*
+ * Connects the new node to m distinct nodes. Drawing a random end of a random edge selects a node with probability
+ * proportional to its degree.
+ */
 static p2p_status
 attach(p2pi_edges *out, uint32_t fresh, size_t m, p2pi_draws *draws)
 {

@@ -13,10 +13,10 @@
 #include <stdlib.h>
 
 enum {
-    SETTLE = 32,      /* rounds before the measure: the slowest direction takes over */
-    ROUNDS_LOG = 8,   /* 2^8 measured, */
-    ROUNDS_MIN = 4,   /* at least 2^4, */
-    VISITS = 20000000 /* and in between so many that edges are visited at most this often */
+    SETTLE = 32,      /* warm-up rounds, after which the slowest direction dominates */
+    ROUNDS_LOG = 8,   /* log2 of the largest number of measured rounds */
+    ROUNDS_MIN = 4,   /* log2 of the smallest number */
+    VISITS = 20000000 /* limit on rounds * edges, which selects a number in that range */
 };
 
 /* A round that shrinks a unit vector to this norm has averaged it exactly, up to rounding errors. */

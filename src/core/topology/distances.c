@@ -11,7 +11,7 @@
 #include <stdlib.h>
 
 static const uint32_t UNSEEN = UINT32_MAX;
-static const double VISITS = 6e7; /* edges and nodes looked at before a bound must do */
+static const double VISITS = 6e7; /* visits to edges and nodes before settling for an upper bound */
 
 typedef struct {
     const p2p_topology *t;

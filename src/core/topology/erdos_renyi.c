@@ -45,7 +45,10 @@ default_probability(size_t nodes)
     return p < 1 ? p : 1;
 }
 
-/* Walk over the pairs (u, v), u < v, in order, jumping over those that are no edges. */
+/*
+ * Enumerates the pairs u < v, skipping a geometrically distributed number of them between edges. With `redraw`, it
+ * builds the complete graph, from which each round draws its edges.
+ */
 static p2p_status
 build_erdos_renyi(const p2pi_graph_request *r, p2pi_edges *out)
 {

@@ -4,6 +4,7 @@
 #include "core/base/option_value.h"
 #include "core/base/text.h"
 
+/* With `bare`, the key of the first option may be omitted, so that file:PATH means file:path=PATH. */
 p2p_status
 p2pi_topology_parse(const char *family, const p2p_entry *entry, bool bare, p2pi_span options, void *param)
 {
@@ -23,6 +24,7 @@ p2pi_topology_parse(const char *family, const p2p_entry *entry, bool bare, p2pi_
     return p2pi_spec_parse(family, entry, p2pi_span_of(whole), param);
 }
 
+/* Writes the canonical spec. With `bare`, it omits the key of the first option. */
 void
 p2pi_topology_format(const p2p_entry *entry, bool bare, const void *param, char *text, size_t cap)
 {

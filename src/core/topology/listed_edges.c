@@ -11,7 +11,7 @@ static const p2p_option listed_options[] = {
     { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 },
 };
 
-/* A connected graph has more edges than its highest rank, and no more edges fit into a spec. */
+/* An edge takes at least 4 characters, as in "0-1/", and connecting the ranks 0 to r needs at least r edges. */
 enum { RANK_MAX = P2P_TEXT_MAX / 4 };
 
 static p2p_status

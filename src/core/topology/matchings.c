@@ -58,8 +58,10 @@ build_matchings(const p2pi_graph_request *r, p2pi_edges *out)
     return st;
 }
 
-/* The neighbour on the other side of a node's heaviest edge; of equals the one of the lowest (smaller end, larger
- * end), so that both ends choose the same edge. SIZE_MAX: no neighbours. */
+/*
+ * Returns the neighbour whose edge drew the largest number, or SIZE_MAX if there is none. Ties go to the lowest pair
+ * (smaller end, larger end), so that all nodes order the edges identically.
+ */
 static size_t
 heaviest(const p2p_topology *self, uint32_t round, size_t node)
 {
@@ -89,7 +91,9 @@ matched_weights(const p2p_topology *self, size_t node, uint32_t round, double *w
         weights[k] = mutual && self->peers[first + k] == peer ? 0.5 : 0;
 }
 
-/* W is a projection, so the mean of W'W is that of W: I less half the probability of each edge times its Laplacian.
+/*
+ * Computes the second largest eigenvalue of E[W'W]. Since W is a projection, this matrix equals E[W], in which each
+ * edge's weight is half its probability of being matched.
  */
 static p2p_status
 mean_square_matching(const p2p_topology *self, double *value)

@@ -68,7 +68,10 @@ metropolis_gap(const p2p_topology *self, double *gap)
     return st;
 }
 
-/* The spectral gap is monotone in the weights. It can only be a tenth of another if some weight is. */
+/*
+ * Returns true if some weight is below a tenth of its Metropolis weight. The spectral gap is monotone in the
+ * weights, so it cannot otherwise be ten times smaller than with Metropolis weights.
+ */
 static bool
 has_small_weight(const p2p_topology *self)
 {
@@ -79,7 +82,10 @@ has_small_weight(const p2p_topology *self)
     return false;
 }
 
-/* Latencies and distances pass all checks of a mixing matrix, but they make a swarm slow. */
+/*
+ * Notes that the weights come from a file, and warns if they mix far more slowly than Metropolis weights. They may
+ * really be latencies or distances that happen to form a valid mixing matrix.
+ */
 p2p_status
 p2pi_topology_note_weights(p2p_topology *self)
 {
@@ -225,7 +231,10 @@ p2pi_mixing_spec(const char *text, p2p_spec *out)
                           (i > 0 ? P2P_SPEC_SETS_WEIGHTS : 0) | (rules[i].apply == from_file ? P2P_SPEC_FILE : 0));
 }
 
-/* p2pi_topology_mix reports a wrong spec. */
+/*
+ * Returns which edge weights to read from the topology's file. An invalid spec is left for p2pi_topology_mix to
+ * report.
+ */
 p2pi_wanted_weights
 p2pi_mixing_wants(const char *spec)
 {

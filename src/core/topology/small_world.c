@@ -46,7 +46,7 @@ build_ring_lattice(ring_lattice *ring, size_t reach)
     return P2P_OK;
 }
 
-/* Lead the far end of edge e to a node that is not yet a neighbour of the near end. */
+/* Replaces edge e = (u, v) by (u, w), for a random w that is not yet a neighbour of u. */
 static void
 rewire(ring_lattice *ring, size_t e, p2pi_draws *draws)
 {

@@ -26,7 +26,10 @@ weight_at(const p2p_topology *t, bool unit, size_t k)
     return unit ? 1.0 : t->weights[k];
 }
 
-/* The spectrum for unit weights decides a mixing matrix. Nodes compare its bits, so LAPACK must not compute it. */
+/*
+ * With `unit`, all edges have weight 1. That spectrum determines the best-constant mixing weights, which must be
+ * bitwise identical at all nodes, so LAPACK is not used for it.
+ */
 static p2p_status
 dense(const p2p_topology *t, bool unit, double *low, double *high)
 {

@@ -13,7 +13,7 @@ is_directed(const p2p_topology *self)
     return self->schedule != NULL && (self->schedule->traits & P2P_TOPOLOGY_PUSH) != 0;
 }
 
-/* The edges of a schedule have no weights. */
+/* Weights are omitted for a directed or time-varying graph, which takes them from its schedule. */
 static void
 print_edge(const p2p_topology *self, p2p_topology_format format, size_t u, size_t v, double weight, FILE *stream)
 {

@@ -70,8 +70,8 @@ allocate(p2p_topology *self, size_t nodes, size_t entries)
 }
 
 /*
- * Assign the sorted edges to the rows. Row i gets the peers below i while those are the smaller end, then the peers
- * above i: ascending without a further sort.
+ * Stores both directions of each edge in compressed sparse rows. The edges are sorted by (smaller end, larger end),
+ * so each row's peers come out in ascending order.
  */
 static void
 distribute(p2p_topology *self, const p2pi_edges *edges, const uint32_t *order, size_t kept)
@@ -132,7 +132,9 @@ tell(p2p_topology *self, const char *format, size_t count)
     }
 }
 
-/* order is scratch with one entry an edge. */
+/*
+ * Builds the adjacency rows, and the notice about any changes to the input. `order` is scratch, one entry per edge.
+ */
 static p2p_status
 fill(p2p_topology *self, p2pi_edges *edges, uint32_t *order)
 {
@@ -207,8 +209,9 @@ before(const row_cursor *at, size_t column)
 }
 
 /*
- * NumPy's pairwise summation of columns from .. from + count - 1: halves that are multiples of 8 down to 128 columns,
- * there eight partial sums, then the rest. Absent entries would add an exact 0, so only those present are visited.
+ * Sums `count` columns starting at `from` in the order of NumPy's pairwise summation. Ranges of more than 128
+ * columns are halved at a multiple of 8, and shorter ones use eight partial sums. Absent entries would add an exact
+ * 0, and are skipped.
  */
 static double
 pairwise(row_cursor *at, size_t from, size_t count)

@@ -43,7 +43,7 @@ open_keys(const p2pi_projection *self, const p2p_env *env)
     return r;
 }
 
-/* Where the entry goes. */
+/* Returns the index in the message to which entry i is added: its column within the sum of its group of rows. */
 static size_t
 cell_of(const superposition *w, size_t i)
 {

@@ -92,6 +92,9 @@ p2pi_inner_send(const p2pi_inner_game *self, p2p_context *m, p2p_collective *c, 
     return p2p_send(m, c, p2pi_inner_solves(self, m) ? p2p_view_of(x) : p2p_nothing);
 }
 
+/*
+ * Copies the solver's vector to z, or sets `unsolved` if none arrived. The lowest rank heard solves the next round.
+ */
 p2p_status
 p2pi_inner_receive(p2pi_inner_game *self, p2p_context *m, p2p_collective *c, p2p_vec z)
 {

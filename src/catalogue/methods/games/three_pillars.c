@@ -56,6 +56,7 @@ at_snapshot(void *self, p2p_context *m)
     return takes_snapshot(self, m) ? p2p_view_of(m->x) : p2p_nothing;
 }
 
+/* Only the node that solves the inner problem ("first", normally node 0) evaluates its operator here. */
 static p2p_view
 first_at_snapshot(void *self, p2p_context *m)
 {

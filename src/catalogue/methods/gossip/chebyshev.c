@@ -43,7 +43,10 @@ p2pi_chebyshev_receive(p2pi_chebyshev *self, p2p_context *m, size_t hop, p2p_vec
     return P2P_OK;
 }
 
-/* The margin gives all machines the same number of hops if `root` is an integer. */
+/*
+ * Chooses mu and the number of hops, by default floor(sqrt(kappa)) up to 250. Adding 1e-6 keeps rounding errors from
+ * giving machines different results when that root is an integer.
+ */
 p2p_status
 p2pi_accelerated_start(p2pi_chebyshev *self, p2p_context *m, double *mu, int64_t *hops)
 {

@@ -23,7 +23,7 @@ typedef struct {
 
 /* ---- a round */
 
-/* Returns 1 / sqrt(kappa). */
+/* Returns 1 / sqrt(L / mu), taking L = 1 / step. */
 static double
 local_rate(const msda *self, const p2p_context *m)
 {
@@ -58,7 +58,7 @@ msda_send(void *instance, p2p_context *m)
     return P2P_OK;
 }
 
-/* z holds y'. d is free until the next round, and keeps the former y. */
+/* z <- y' + momentum (y' - y) and y <- y', where z holds y' on entry. mixing.d is scratch for the old y. */
 static void
 extrapolate(msda *self, p2p_context *m, double c)
 {

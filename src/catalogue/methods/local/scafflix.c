@@ -36,7 +36,10 @@ typedef struct {
     } solver; /* finds the local optimum */
 } scafflix;
 
-/* Reports use the last common model, because local steps can go below the minimum of the personalised objective. */
+/*
+ * z = a_i x + (1 - a_i) x_i*. The reported z (m->personal) is refreshed only after averaging, because local steps
+ * can take the personalised objective below its true minimum.
+ */
 static void
 personalise(const scafflix *self, const p2p_context *m, p2p_vec z)
 {

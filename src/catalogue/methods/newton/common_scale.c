@@ -14,7 +14,10 @@ raise_to_diagonal(p2p_vec v, const double *matrix)
         p2p_vec_set(v, i, fmax(p2p_vec_get(p2p_view_of(v), i), fabs(matrix[i * v.dim + i])));
 }
 
-/* The Hessian at x_0 serves problems without a smoothness matrix. It also lets the problem allocate its memory. */
+/*
+ * Initialises the curvatures from the diagonals of the Hessian at x_0 and of the smoothness matrix, if there is one.
+ * Evaluating the Hessian here also lets the problem allocate its memory before the first round.
+ */
 p2p_status
 p2pi_common_scale_start(p2pi_common_scale *self, p2p_context *m, double *matrix)
 {

@@ -70,7 +70,10 @@ p2pi_hessians_send(p2pi_newton *self, p2p_context *m, double *distance)
     return P2P_OK;
 }
 
-/* A coin needs no Hessian, and option 1 needs no distance. So their silent rounds cost only a gradient. */
+/*
+ * Sends the update of H_i and, unless option=1, the distance l_i. With option=1, a round that a coin variant skips
+ * does not compute the Hessian at all.
+ */
 p2p_status
 p2pi_hessians_send_with_distance(p2pi_newton *self, p2p_context *m)
 {
@@ -88,7 +91,11 @@ p2pi_hessians_send_with_distance(p2pi_newton *self, p2p_context *m)
 
 /* ---- root */
 
-/* The gain of c is 0, so p2p_receive gives the mean of the references without the messages. */
+/*
+ * Advances `mean` by `a` times the mean message of c. It is first reset to the mean of the stored references if they
+ * differ by more than rounding error, as after a worker fails. p2p_receive returns that mean without this round's
+ * messages, because the gain of c is 0.
+ */
 p2p_status
 p2pi_hessians_track(const p2pi_newton *self, p2p_context *m, p2p_collective *c, p2p_vec mean, p2p_vec scratch)
 {
@@ -109,6 +116,7 @@ p2pi_hessians_track(const p2pi_newton *self, p2p_context *m, p2p_collective *c, 
     return P2P_OK;
 }
 
+/* Updates the root's mean Hessian H from this round's messages, which are uncompressed in a "dense" round. */
 p2p_status
 p2pi_hessians_follow(p2pi_newton *self, p2p_context *m)
 {

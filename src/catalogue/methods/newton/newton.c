@@ -39,7 +39,7 @@ up_send(void *instance, p2p_context *m)
     return p2pi_hessians_send_with_distance(instance, m);
 }
 
-/* `out` is the mean gradient. */
+/* With option=auto, returns 1 while the norm of the mean gradient (`out`) falls quickly, and 2 from then on. */
 static int64_t
 choose_option(newton *self)
 {

@@ -42,7 +42,7 @@ up_send(void *instance, p2p_context *m)
     return p2pi_hessians_send_with_distance(&self->n, m);
 }
 
-/* It leaves x - w in `out`. */
+/* The root takes the Newton step from z, and leaves x - w in `out` for the downlink. */
 static p2p_status
 up_receive(void *instance, p2p_context *m)
 {
@@ -74,7 +74,10 @@ update_w(void *instance, p2p_context *m)
 
 /* ---- automatic parameters */
 
-/* A Hessian that follows w quickly does not fit an old gradient at z, and the step can then overshoot. */
+/*
+ * If the compressor is accurate, gradients are sent in every round by default. H would otherwise follow w while the
+ * gradient stays at the old point z, and the step could overshoot.
+ */
 static double
 choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
 {

@@ -60,7 +60,7 @@ up_send(void *instance, p2p_context *m)
     return p2p_send(m, self->n.numbers, p2p_view_of(self->n.l));
 }
 
-/* The direction is x minus the new x. */
+/* The root computes x_new = (H + l I)^-1 v, and leaves the direction x - x_new in `out`. */
 static p2p_status
 up_receive(void *instance, p2p_context *m)
 {

@@ -76,7 +76,7 @@ find_units(proximal_newton *self, const p2p_context *m)
         unit[i] = is_separable && D[i] >= DBL_MIN ? 1 / sqrt(D[i]) : 1;
 }
 
-/* The length of a - b. b NULL: 0. */
+/* Returns |a - b| in the norm of D, or |a| if b is NULL. */
 static double
 distance(const proximal_newton *self, const double *a, const double *b)
 {
@@ -168,7 +168,8 @@ extrapolate(proximal_newton *self, double *age)
 }
 
 /*
- * FISTA would need too many steps for correlated columns. Returns false if rounding has made the matrix indefinite.
+ * Minimises the damped model by Cholesky factorisation. FISTA would need too many steps for correlated columns.
+ * Returns false if rounding has made the matrix indefinite.
  */
 static bool
 solve_exactly(proximal_newton *self, const p2p_context *m)
@@ -210,7 +211,10 @@ find_trial_point(proximal_newton *self, p2p_context *m, double smoothness)
     return P2P_OK;
 }
 
-/* The slope of a quadratic between two points is that at their middle. */
+/*
+ * Computes the decrease of F from x to y that the model predicts. The change of a quadratic equals its gradient at
+ * the midpoint times the step.
+ */
 static p2p_status
 predict(proximal_newton *self, p2p_context *m)
 {
@@ -225,7 +229,10 @@ predict(proximal_newton *self, p2p_context *m)
     return P2P_OK;
 }
 
-/* After a perfect fit, f is 0, but its terms still have the size of x'Hx, and the rounding errors of that size. */
+/*
+ * Returns true if the predicted decrease is within the rounding error of F. Even if a perfect fit makes f zero, it
+ * is computed from terms of size x'Hx, whose rounding errors remain.
+ */
 static bool
 is_at_rounding(const proximal_newton *self, const p2p_context *m)
 {
@@ -299,7 +306,7 @@ accept_trial_point(proximal_newton *self, p2p_context *m, double value)
     self->value = value;
 }
 
-/* *ratio = the fall of F over its prediction. */
+/* Sets *ratio to the actual decrease of F divided by the predicted one, and accepts y if it is positive. */
 static p2p_status
 evaluate_trial_point(proximal_newton *self, p2p_context *m, double *ratio)
 {
@@ -317,7 +324,10 @@ evaluate_trial_point(proximal_newton *self, p2p_context *m, double *ratio)
     return P2P_OK;
 }
 
-/* The Hessian of a loss with linear pieces can be 0. */
+/*
+ * The scale is the `largest` eigenvalue, but at least the gradient norm, because a piecewise linear loss can have H
+ * = 0.
+ */
 static void
 adapt_damping(proximal_newton *self, double ratio, double largest)
 {

@@ -25,6 +25,7 @@ p2pi_two_levels_point(const p2pi_two_levels *self, p2p_context *m)
     return p2p_view_of(m->pass == 0 ? m->x : self->y);
 }
 
+/* Takes one inner step, and leaves x - y in m->g after the last. A single SGD step needs no vector y. */
 void
 p2pi_two_levels_step(p2pi_two_levels *self, p2p_context *m, double step)
 {

@@ -188,7 +188,7 @@ theta(const accelerated *self, uint32_t round)
     return 3 * (1 + self->b) / ((double)round + 9 * (1 + self->b + self->omega));
 }
 
-/* Set `at` and eta of a round. The bound on eta has beta of the paper. */
+/* Sets the round's gradient point `at`, and caps eta at step / (beta + 3/2), where beta is the paper's constant. */
 static void
 anita_prepare(accelerated *self, const p2p_context *m, uint32_t round, double eta)
 {

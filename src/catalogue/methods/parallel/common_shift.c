@@ -83,7 +83,10 @@ receive(void *instance, p2p_context *m)
     return P2P_OK;
 }
 
-/* The balance adds at most 10 % to the bits, and 2 % without compression. */
+/*
+ * Opens the periodic all-reduce that corrects H. Its interval limits the extra traffic to 10 %, or 2 % without
+ * compression.
+ */
 static p2p_status
 open_balance(p2pi_compose *base, p2p_context *m)
 {

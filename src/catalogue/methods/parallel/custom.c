@@ -62,7 +62,10 @@ static const p2p_option compose_options[] = {
     P2PI_END
 };
 
-/* A vote has no compression error of a single node. A root that updates the model needs directions, not updates. */
+/*
+ * Voting has no per-node compression error to feed back, and uses no compressor. With hub-model, the root runs the
+ * optimiser, so the source must supply a gradient or momentum instead of a finished update.
+ */
 static p2p_status
 check_collective(const custom *self, const p2p_context *m)
 {

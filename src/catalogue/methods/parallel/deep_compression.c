@@ -74,7 +74,10 @@ choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *un
 
 /* ---- start */
 
-/* The percentage is written as an exact fraction, because the decimal point depends on the locale. */
+/*
+ * Writes the spec that keeps the fraction k^((epoch + 1) / (warm + 1)) of the entries, and at least k. The
+ * percentage is written as an exact fraction, because the decimal point depends on the locale.
+ */
 static const char *
 spec_of_epoch(const dgc *self, size_t dim, int64_t epoch, char *spec)
 {

@@ -27,7 +27,7 @@ average_compute(void *instance, p2p_context *m)
     return P2P_OK;
 }
 
-/* The average lags by about 1 / eta rounds, and the reference by 1 / delta. */
+/* Returns the step size times L. The average lags by about 1 / eta rounds, and the reference by 1 / delta. */
 static double
 choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
 {

@@ -138,8 +138,9 @@ receive_down(void *instance, p2p_context *m)
 /* ---- automatic parameters */
 
 /*
- * Each of the D entries of the result has the size lam, so the result is much longer than the gradient g. The largest
- * of n D entries that are nearly normal has lam^2 = 2 ln(2 n D) |g|^2 / D at most, on average.
+ * Returns the step size times L, about |g|^2 / |result|^2. Each of the D entries of the result has the size lam, so
+ * the result is much longer than the gradient g. The largest of n D entries that are nearly normal has lam^2 = 2
+ * ln(2 n D) |g|^2 / D at most, on average.
  */
 static double
 choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)

@@ -10,7 +10,7 @@
 
 #define SIGNS "sign:norm=none"
 
-/* `link` holds one random bit for each entry. */
+/* Returns the number of 32-bit words in self->link, which holds one random tie-breaking bit per entry. */
 static size_t
 words_of(const p2p_context *m)
 {

@@ -83,7 +83,10 @@ subtract(void *instance, p2p_context *m)
     return P2P_OK;
 }
 
-/* Error feedback delays an entry by about 1 / delta rounds. Without L, the step size is a guess and no bound. */
+/*
+ * Returns the step size times L. It includes the factor delta, because error feedback delays an entry by about 1 /
+ * delta rounds. That factor is omitted if L is unknown, since the step size is then only a guess.
+ */
 double
 p2pi_choose_momentum(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
 {

@@ -89,6 +89,9 @@ p2pi_aware_start(p2pi_aware *self, p2p_context *m, const p2pi_row *row)
     return st;
 }
 
+/*
+ * Once the nodes have agreed on S (`excess`) and omega, restores the user's step and lam, and resolves `auto` again.
+ */
 p2p_status
 p2pi_aware_agreed(void *instance, p2p_context *m)
 {

@@ -77,7 +77,10 @@ send_in_two(three_point *self, p2p_context *m, p2p_view from, p2p_view h)
     return send_from(self, m, self->last, p2p_view_of(self->q));
 }
 
-/* A message that is too coarse is withdrawn. Papers count the number of the level. */
+/*
+ * Tries the compressors from coarse to fine, and keeps the first message that is accurate enough. The others are
+ * replaced by empty ones. The nominal bit count includes the level's index, as in the literature.
+ */
 static p2p_status
 send_level(three_point *self, p2p_context *m, p2p_view h)
 {
@@ -264,7 +267,10 @@ open_levels(three_point *self, p2p_context *m)
     return open_level(self, m, NULL, &bits);
 }
 
-/* Papers count a bit for the choice of the message in lag, clag and 3pcv5. */
+/*
+ * Opens the collectives that this variant needs. For lag, clag and 3pcv5, P2P_SILENT follows the literature in
+ * counting one bit for the choice of message.
+ */
 static p2p_status
 open_map(three_point *self, p2p_context *m)
 {

@@ -122,6 +122,7 @@ add_sample(void *instance, p2p_context *m)
 
 /* ---- start */
 
+/* Sets up one pass per sample of the minibatch, and a compressor that encodes the selected entries exactly. */
 static p2p_status
 certain_start(void *instance, p2p_context *m)
 {

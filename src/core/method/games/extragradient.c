@@ -42,7 +42,7 @@ end_round(basic *self, p2p_context *m, p2p_vec g)
     return P2P_OK;
 }
 
-/* The last stage. Only popov stores its operator. */
+/* The last stage, which updates x. Only popov keeps the operator value for the next round. */
 static p2p_status
 whole_step(void *instance, p2p_context *m)
 {

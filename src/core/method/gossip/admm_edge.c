@@ -36,6 +36,7 @@ p2pi_admm_offer_size(const p2p_local_vt *f)
     return (sizeof(offer) + (2 * f->width + f->budgets) * sizeof((offer *)0)->at[0]) / sizeof(double);
 }
 
+/* Returns the slot of a copy that this node holds. The copies of the end with the lower rank come first. */
 static size_t
 own_place(const p2pi_admm_edge *self, size_t entry)
 {
@@ -158,7 +159,10 @@ is_valid(const p2pi_admm_edge *self, const offer *theirs)
     return theirs->price_rho > 0 && theirs->copy_rho > 0;
 }
 
-/* `weight` is that of this end: 0, 1/2 or 1. Both ends get bitwise identical results. */
+/*
+ * Returns the weighted geometric mean of the two penalties, bitwise identical at both ends. This end's `weight` is
+ * 0, 1/2 or 1.
+ */
 static double
 mean_rho(double weight, double own, double other)
 {

@@ -84,6 +84,7 @@ find_peak(weight_search *s)
     return has_risen ? NAN : at_largest;
 }
 
+/* Encodes log10 of a weight with both signs, so that max-consensus finds the largest and the smallest proposal. */
 static p2pi_admm_weight
 weight_of(double logarithm, int kind)
 {
@@ -143,6 +144,7 @@ p2pi_admm_known_weight(double w)
     return weight_of(log10(w), USUAL_TARGET);
 }
 
+/* Returns the geometric mean of the largest and the smallest proposed weight. The offsets for the kind cancel. */
 double
 p2pi_admm_agreed_weight(const p2pi_admm_weight *maxima)
 {

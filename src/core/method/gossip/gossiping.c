@@ -30,6 +30,10 @@ p2pi_at_new_x(void *self, p2p_context *m)
     return p2pi_at_x(self, m);
 }
 
+/*
+ * A flow is the net amount that this node has passed along an edge. Only a static undirected graph, which has no
+ * topology flags, keeps flows.
+ */
 p2p_status
 p2pi_flows_new(p2p_context *m, p2p_duals **out)
 {

@@ -1,4 +1,9 @@
-/* The secant estimate of measured_mu.h, computed in cache-sized blocks. */
+/*
+ * The secant estimate of measured_mu.h, computed in cache-sized blocks.
+ *
+ * q estimates step * mu from the curvature (x - X)'(g - G) / |x - X|^2, where X and G are exponential moving
+ * averages of the iterate x and its gradient g.
+ */
 #include "core/method/gossip/measured_mu.h"
 
 #include "core/method/first_step.h"
@@ -72,6 +77,7 @@ p2pi_measured_mu_update(p2pi_measured_mu *self, const p2p_context *m, p2p_view x
     self->begun = 1;
 }
 
+/* Averages q with the estimates that the neighbours attached to their messages. */
 void
 p2pi_measured_mu_hear(p2pi_measured_mu *self, p2p_context *m, const p2p_collective *c, size_t tag)
 {

@@ -1,4 +1,9 @@
-/* The tests for growth and for oscillation of safeguard.h. */
+/*
+ * The tests for growth and for oscillation of safeguard.h.
+ *
+ * `move` is the change of x in this round, and `push` is the part of it that is due to momentum. The "force" is the
+ * remainder per unit of step size, |move - push| / step.
+ */
 #include "core/method/gossip/safeguard.h"
 
 #include <math.h>

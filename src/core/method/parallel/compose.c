@@ -1,11 +1,16 @@
-/* Initialises a composed method (compose.h) and runs its source, uplink and downlink as stages. */
+/*
+ * Initialises a composed method (compose.h) and runs its source, uplink and downlink as stages.
+ *
+ * The source computes each node's vector, the uplink aggregates these into a direction at the root (the parameter
+ * server), and the downlink distributes the result. A "row" is a method's static choice of the three parts.
+ */
 #include "core/method/parallel/compose.h"
 
 enum { MODE_EF21, MODE_MCM };
 
 /* ---- start */
 
-/* The compressor of the swarm replaces the default of option up, but not a value of the user. */
+/* The swarm's `compressor` setting overrides the default of option `up`, but conflicts with any other value. */
 static p2p_status
 check_option_up(const p2pi_compose *self, const p2p_setting *at)
 {
@@ -101,7 +106,7 @@ make_direction(p2pi_compose *self, p2p_context *m, const p2pi_row *row)
     return P2P_OK;
 }
 
-/* The optimisers may restrict this later. */
+/* Returns true if the method can run on chunks of the vector independently. The optimiser may restrict this later. */
 static bool
 is_separable(const p2pi_compose *self)
 {
@@ -154,7 +159,10 @@ computes(const p2pi_compose *self, const p2p_context *m)
 
 typedef p2p_status paced_fn(p2pi_paced *self, p2p_context *m);
 
-/* With round-duration set, run the function of paced_steps.h before that of the link. Either may be NULL. */
+/*
+ * The links stay idle until the pass that computes the round's last gradient. With round-duration set, run the
+ * function of paced_steps.h before that of the link. Either may be NULL.
+ */
 static p2p_status
 run_link(paced_fn *paced, p2pi_part_fn *function, p2pi_compose *self, p2p_context *m)
 {

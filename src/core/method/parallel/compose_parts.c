@@ -83,7 +83,10 @@ may_amplify(const p2p_compressor_constants *c)
     return c->variance >= 1 || (isnan(c->variance) && !(c->traits & P2P_CONTRACTIVE));
 }
 
-/* The stored error grows from a variance of 1 on. The limit has a margin. */
+/*
+ * Rejects a compressor with which error feedback would diverge. The accumulated error grows once the relative
+ * variance reaches 1, and the threshold of 0.8 for unbiased compressors leaves a margin.
+ */
 p2p_status
 p2pi_check_feedback(p2p_context *m, const char *spec, bool by_layers)
 {
@@ -150,6 +153,7 @@ p2pi_tracking_step(const p2p_setting *at, double rate, double variance)
     return at->convexity > 0 ? fmin(factor, rate * at->smoothness / (2 * at->convexity)) : factor;
 }
 
+/* Returns the step size that the automatic rule factor / L will give (0 if L is unknown), or the explicit one. */
 double
 p2pi_step_ahead(const p2pi_compose *self, const p2p_setting *at, double factor)
 {
@@ -166,6 +170,10 @@ p2pi_model(const p2pi_compose *self, const p2p_context *m)
     return p2p_view_of(self->w.data != NULL ? self->w : m->x);
 }
 
+/*
+ * Returns the factor that keeps step * (accumulated error) unchanged across a change of step size, if `rescale` is
+ * set.
+ */
 double
 p2pi_error_weight(const p2pi_compose *self, const p2p_context *m)
 {

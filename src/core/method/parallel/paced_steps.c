@@ -8,7 +8,7 @@
 
 #include <math.h>
 
-/* A smaller work or weight counts as none, because its inverse may not fit into a float. */
+/* Returns 1 / number, or 0 if the number is so small that its inverse might overflow a float. */
 static double
 inverse(double number)
 {
@@ -94,7 +94,7 @@ p2pi_paced_limit(p2pi_paced *self, p2p_context *m, int64_t tau)
     return P2P_OK;
 }
 
-/* The weight takes the way of the v_i, so both means include the same nodes. */
+/* The weights 1 / a_i travel by the same route as the nodes' vectors, so that both means cover the same nodes. */
 p2p_status
 p2pi_paced_open(p2pi_paced *self, p2p_context *m, p2p_route route)
 {

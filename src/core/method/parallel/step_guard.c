@@ -51,10 +51,10 @@ oscillates(p2pi_step_guard *self, p2p_view step, double least)
 }
 
 /*
- * All roots must halve in the same round. A root that the others have corrected has seen other steps than they have.
- * If these steps counted, a node could equivocate, and give this root its own step size. So they do not count. The
- * exception is a root that has missed rounds: it may have missed halvings too, and must find them alone.
- * Test: a_root_halves_only_with_the_other_roots.
+ * Returns true if the step size has been halved, which all roots must do in the same round. Steps are ignored if the
+ * other roots have corrected this root's model, because a Byzantine node could otherwise equivocate to give it a
+ * different step size. They do count at a root that has missed rounds, which must rediscover any halvings that it
+ * missed. Test: a_root_halves_only_with_the_other_roots.
  */
 bool
 p2pi_step_guard_watch(p2pi_step_guard *self, p2p_context *m, p2p_view step, bool corrected)

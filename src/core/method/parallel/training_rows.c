@@ -104,11 +104,11 @@ static const p2p_option terngrad_options[] = { COMMON("auto", "heavy-ball", "ter
 static const p2p_option threelc_options[] = { COMMON("auto", "heavy-ball", "threelc:code=best"), P2PI_DOWN("same"),
                                               P2PI_EF, P2PI_END };
 
-/* Only its clipping is biased, and error feedback would undo the clipping. */
+/* TernGrad uses no error feedback (P2P_FORGET), which would undo the clipping, its only source of bias. */
 P2PI_ROW(terngrad, p2pi_compose, "terngrad", "TernGrad: clipped random ternary gradients", "arXiv:1705.07878",
          terngrad_options, 0, "auto", P2PI_AVERAGE(P2P_FORGET));
 
-/* A user who sets the sparsity in option up keeps the short code of the default. */
+/* Keeps code=best when the user overrides option `up` without choosing a code, for example to set the sparsity. */
 static p2p_status
 add_code(void *instance, p2p_context *m)
 {

@@ -53,6 +53,10 @@ choose_feedback(const p2pi_compose *self, p2p_context *m, p2p_memory *memory)
     return P2P_OK;
 }
 
+/*
+ * Opens the compressed uplink and, if the first `dense` rounds need it, an uncompressed one with the same
+ * references.
+ */
 static p2p_status
 start_both(p2pi_compose *self, p2p_context *m, const char *name, p2p_memory memory)
 {

@@ -40,7 +40,7 @@ enum {
     SHORT_TREES_MAX = 10 /* in a row, before the method gives a warning */
 };
 
-/* The first byte of a step of the root. The change of x, the gain and Dg follow. */
+/* Flags in the first byte of the root's message. The change of x, the gain and Dg follow. */
 enum {
     SKETCHES = 1,      /* the next round trip carries sketches */
     ACCEPTS = 2,       /* b = x */
@@ -49,13 +49,13 @@ enum {
     IS_PRECISE = 16    /* b has reached the rounding errors, or the precision of the problem */
 };
 
-/* The numbers for checkpoints. */
+/* The scalar state, which is saved in checkpoints. */
 typedef struct {
     p2p_tree tree;
     uint64_t trips;                          /* since the restart */
-    uint64_t earlier_trips;                  /* behind the H that the root has kept at the restart */
-    uint64_t short_trees;                    /* in a row, until this one */
-    uint64_t work;                           /* sum of the nodes of all rounds behind b */
+    uint64_t earlier_trips;                  /* trips that contributed to the H that the root kept at the restart */
+    uint64_t short_trees;                    /* consecutive short-lived trees before this one */
+    uint64_t work;                           /* node-rounds spent on reaching b */
     uint64_t advanced;                       /* round of the last progress */
     uint32_t flags;                          /* of the last message of the root */
     uint32_t is_precise, lacks_bound;        /* at b */
@@ -105,6 +105,7 @@ rounds_of_trip(const tree_lbfgs *self)
     return MAX(2 * self->s->tree.height, 1);
 }
 
+/* self->step = x - b. The best point b is stored in m->x. */
 static void
 find_step(tree_lbfgs *self)
 {
@@ -113,6 +114,7 @@ find_step(tree_lbfgs *self)
     p2pi_add(self->step, -1, self->vector);
 }
 
+/* Returns true if the trial step overshot so far that its gradients are useless, or if the rise is NaN. */
 static bool
 is_wild(const tree_lbfgs *self)
 {
@@ -129,7 +131,7 @@ begin_trip(tree_lbfgs *self, unsigned flags)
     *self->sketch.head = (p2pi_sketch_head){ 0 };
 }
 
-/* All nodes have the same b. earlier_trips is 0 if the root needs a new H. */
+/* Restarts the iteration once all nodes have the same b. earlier_trips is 0 if the root needs a new H. */
 static void
 restart(tree_lbfgs *self, uint64_t earlier_trips)
 {
@@ -163,7 +165,10 @@ end_of_message(const p2pi_field_reader *in)
 
 /* ---- gradients of a round trip: pass 0 is at x, the next lie along the step, and the rest build the sketch */
 
-/* If the nodes have different initial points, the first round trip selects one of them. */
+/*
+ * If the largest and smallest digests of x_0 are equal, all nodes have the same initial point and can begin at once.
+ * Otherwise the first round trip selects one of their points.
+ */
 static p2p_view
 next_point(void *instance, p2p_context *m)
 {
@@ -186,7 +191,7 @@ take_first(tree_lbfgs *self)
     find_step(self);
 }
 
-/* Returns true if the rise needs another gradient. */
+/* Adds this gradient's term to the rise. Returns true if another is needed, at the point left in self->vector. */
 static bool
 take_for_rise(tree_lbfgs *self, size_t pass)
 {
@@ -299,7 +304,10 @@ read_point(tree_lbfgs *self, p2pi_field_reader *in)
     return point;
 }
 
-/* Near the optimum, a coarse first gradient would hide the sum, and the next steps would leave the point. */
+/*
+ * Returns the quantisation spacing Dg. The first trip derives it from q, but no coarser than before the restart:
+ * near the optimum, the quantisation error would swamp the sum of the gradients and lead away from the point.
+ */
 static double
 spacing_of(const tree_lbfgs *self, p2p_vec q)
 {
@@ -568,7 +576,10 @@ take_down(void *instance, const uint8_t *bytes, size_t len)
     return P2P_OK;
 }
 
-/* A convergence check sends uncompressed vectors, and would cost as much as many round trips. */
+/*
+ * Convergence checks are deferred while the method makes progress and can judge its own precision, because a check
+ * sends uncompressed vectors and costs the equivalent of many round trips.
+ */
 static void
 conclude(const void *instance, p2p_conclusion *out)
 {
@@ -597,7 +608,8 @@ make_sketch(tree_lbfgs *self, p2p_context *m, size_t rank)
 }
 
 /*
- * The pairs get at most half of the budget. A column of the rank needs four columns of memory, and two in messages.
+ * Divides the memory budget. The L-BFGS pairs get at most half, and the sketch gets the largest rank that fits into
+ * the rest, counting four vectors per measured direction and two per unit of rank for messages.
  */
 static p2p_status
 make_model(tree_lbfgs *self, p2p_context *m)

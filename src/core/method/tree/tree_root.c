@@ -8,7 +8,7 @@
 
 #include <math.h>
 
-enum { PROBES = 4 };       /* of the trace of H */
+enum { PROBES = 4 };       /* random vectors used to estimate the trace of H */
 enum { FIRST_RADIUS = 4 }; /* relative to |x| */
 enum { FRAMING = 2 * 25 }; /* header bytes of the two messages on an edge in one round trip */
 
@@ -27,7 +27,11 @@ p2pi_root_restart(p2pi_tree_root *self, size_t nodes, double point)
     *self->head = (p2pi_root_head){ .radius = FIRST_RADIUS * fmax(point, 1), .nodes = nodes };
 }
 
-/* A rejected step also shows the curvature. The new radius is the minimum of a parabola along that step. */
+/*
+ * Returns true if the step s, with the gradient g at its end, is accepted, and updates H and the trust radius. A
+ * rejected step still provides a curvature pair, and shrinks the radius to the minimiser of a parabola fitted along
+ * it, kept between 0.1 and 0.5 of its length.
+ */
 bool
 p2pi_root_assess_step(p2pi_tree_root *self, const p2pi_trip_sums *sums, p2pi_hessian_sketch *sketch, p2p_vec s,
                       p2p_vec g)

@@ -5,7 +5,10 @@
 #include <math.h>
 #include <string.h>
 
-/* networkx writes the time into the second line, and then one line for each node. */
+/*
+ * A file from networkx, recognised by the timestamp in its second line, has one line per node. A different count
+ * suggests that names were split at spaces.
+ */
 static void
 check_networkx(p2pi_graph_reader *graph, p2pi_span text)
 {
@@ -24,7 +27,7 @@ check_networkx(p2pi_graph_reader *graph, p2pi_span text)
                         graph->count, rows);
 }
 
-/* In a file with another separator, the line "New York" is one node without neighbours. */
+/* Carries the separator over from earlier lines, so that "New York" in a comma-separated file remains one name. */
 static void
 keep_separator(p2pi_graph_line *line, char *separator)
 {

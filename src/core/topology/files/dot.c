@@ -27,6 +27,7 @@ typedef struct {
 
 static void take_block(dot_parser *p, attributes defaults, int depth);
 
+/* Consumes "[strict] graph|digraph [NAME]", and returns true if the opening brace follows. */
 static bool
 take_head(p2pi_tokens *in, bool *directed)
 {
@@ -67,7 +68,7 @@ take_attributes(dot_parser *p, attributes found)
     return found;
 }
 
-/* The label \N stands for the id. */
+/* Names a node, replacing DOT's line-break escapes by spaces. The label \N means the node's id, and is ignored. */
 static void
 take_label(dot_parser *p, uint32_t node, p2pi_span text)
 {

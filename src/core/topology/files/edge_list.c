@@ -35,7 +35,10 @@ column_of(p2pi_graph_line line, const char *name)
     return SIZE_MAX;
 }
 
-/* pandas writes ",u,v" or ",0,1" above numbered rows. A square table may be a matrix. */
+/*
+ * Returns true if the first column is a pandas row index, under a header such as ",u,v" or ",0,1". A square table is
+ * assumed to be a labelled adjacency matrix instead, unless it has just two named columns.
+ */
 static bool
 has_row_numbers(p2pi_graph_line line)
 {
@@ -94,7 +97,10 @@ has_end(p2pi_graph_line line, p2pi_span node)
     return false;
 }
 
-/* Two names that occur in no other line cannot be an edge of a connected graph. A header has no number. */
+/*
+ * Recognises a header with unknown column names: it contains no number, and its first two fields are not the end of
+ * any later edge, so it cannot be an edge of a connected graph.
+ */
 static bool
 is_other_header(p2pi_graph_line line)
 {
@@ -158,7 +164,10 @@ p2pi_is_edge_list(p2pi_span text)
     return states_mixing(text) || !p2pi_graph_next_row(&line) || text.at[0] == '%' || read_header(line, &unused);
 }
 
-/* Returns the line of the header, or 0. A name among numbers is probably a typing error. */
+/*
+ * Determines the columns, and returns the header's line number, or 0. If a file without a header starts with numeric
+ * nodes, all must be numeric, because a name among them is probably a typing error.
+ */
 static size_t
 find_layout(p2pi_graph_reader *graph, p2pi_graph_line line, edge_columns *out)
 {

@@ -54,7 +54,7 @@ take_list(p2pi_graph_reader *graph, p2pi_tokens *in, p2pi_span values[KEYS])
     }
 }
 
-/* The character of an entity such as "&#246" or "&amp", or 0. */
+/* Returns the code point of an entity such as "&#246" or "&amp", or 0 if it is unknown. */
 static size_t
 entity_code(p2pi_span entity)
 {

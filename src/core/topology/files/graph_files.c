@@ -29,7 +29,10 @@ entry(const p2p_array *a, size_t i, size_t j)
     return a->type == P2P_F32 ? (double)((const float *)a->data)[k] : ((const double *)a->data)[k];
 }
 
-/* The diagonal of an adjacency matrix is 0. Its rows do not all sum to 1, unless it has two nodes. */
+/*
+ * Tells an adjacency matrix from a mixing matrix: its diagonal is 0, and its rows do not all sum to 1 unless there
+ * are only two nodes.
+ */
 static bool
 is_adjacency(const p2p_array *a)
 {
@@ -211,7 +214,10 @@ build_from(const char *path, const file_param *p, size_t nodes, p2pi_edges *out)
     return p2pi_edges_match_sites(out);
 }
 
-/* The path as it is, else an installed file of that name. Parentheses protect its commas. */
+/*
+ * Reads the given path or, if it does not exist, the installed sample of that name. A path that contains commas is
+ * enclosed in parentheses.
+ */
 static p2p_status
 build_file(const p2pi_graph_request *r, p2pi_edges *out)
 {

@@ -60,7 +60,10 @@ fields_of(p2pi_span line)
     return fields;
 }
 
-/* Blanks can be part of a name, but not between two numbers. */
+/*
+ * Guesses a line's separator. Blanks between two leading numbers are decisive. Otherwise they are the last choice,
+ * because names may contain them. ':' stands for the form "node: neighbours".
+ */
 static char
 separator_of(p2pi_span fields)
 {

@@ -32,6 +32,7 @@ p2pi_graph_fail(p2pi_graph_reader *self, const char *format, ...)
     self->status = p2p_fail(P2P_EPARSE, "%s:%zu: %s", self->out->source, self->line, text);
 }
 
+/* Called when the file declares its weights to be a mixing matrix. It has no effect after the first edge. */
 void
 p2pi_graph_has_mixing(p2pi_graph_reader *self)
 {
@@ -177,7 +178,7 @@ check_declared(p2pi_graph_reader *self)
         }
 }
 
-/* Numbers are sorted. Names keep the order of their first occurrence. */
+/* Sets the sort keys that determine the ranks: the ids if all are numbers, and otherwise the order of appearance. */
 static void
 choose_keys(p2pi_graph_reader *self)
 {
@@ -204,7 +205,7 @@ by_key(const void *left, const void *right)
     return a->key != b->key ? (a->key > b->key) - (a->key < b->key) : strcmp(a->id, b->id);
 }
 
-/* An id that equals the rank is no name. */
+/* Names the rank after the node's label or id, unless that merely repeats the rank. */
 static p2p_status
 name_rank(p2pi_edges *out, size_t rank, const file_node *node)
 {

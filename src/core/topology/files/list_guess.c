@@ -47,6 +47,10 @@ equal(p2pi_span a, p2pi_span b)
     return a.len == b.len && memcmp(a.at, b.at, a.len) == 0;
 }
 
+/*
+ * A matrix has an empty top-left field, a header that is one field short, or a square of numbers. A square with both
+ * a non-zero diagonal and entries above 1 is treated as a list.
+ */
 static bool
 is_matrix(const shape *s, p2pi_graph_line first)
 {
@@ -75,7 +79,7 @@ lists(p2pi_graph_line line, p2pi_span node, p2pi_span neighbour)
     return lines == 1 && found;
 }
 
-/* The colon of "a: b" is in every line, and never after a neighbour. Other colons belong to names. */
+/* Returns true if every line has the form "a: b". If b also ends in a colon, the colons are part of the names. */
 static bool
 colons_mark_nodes(p2pi_graph_line line)
 {
@@ -86,7 +90,10 @@ colons_mark_nodes(p2pi_graph_line line)
     return true;
 }
 
-/* The lines of a regular graph have equal lengths. Unlike a weight, the last neighbour lists the node in turn. */
+/*
+ * Lines of unequal length, or explicit marks, identify an adjacency list. That of a regular graph looks like a
+ * weighted edge list, except that the last field is a neighbour whose own line lists this node.
+ */
 static bool
 is_adjacency_list(const shape *s, p2pi_graph_line first)
 {
