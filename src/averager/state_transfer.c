@@ -29,7 +29,10 @@ is_next_portion(const p2pi_taking *self, size_t sender, const p2pi_averager_mess
            message->offset == self->received;
 }
 
-/* The memory grows with the portions, so a false total costs nothing. */
+/*
+ * Append a received portion, ignoring one that is out of sequence. The buffer grows only as data arrives, so a false
+ * total cannot cause a large allocation.
+ */
 p2p_status
 p2pi_taking_add(p2pi_taking *self, size_t sender, const p2pi_averager_message *message)
 {

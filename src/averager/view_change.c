@@ -6,7 +6,7 @@
 
 #include <stdbool.h>
 
-/* A set of nodes has one bit for each pair of a task and a condition. */
+/* Nodes are classified by their task and by whether they are current. Each class is one bit of a mask. */
 #define CURRENT(task) (1u << (task))
 #define OUTDATED(task) (1u << 8 << (task))
 
@@ -35,6 +35,7 @@ count_equal(const p2pi_averager_message *messages, size_t nodes, uint64_t histor
     return count;
 }
 
+/* Returns true if a is the better leader: by priority, then by steps, then by how many nodes share its history. */
 static bool
 is_better(const p2pi_averager_message *messages, size_t nodes, const p2pi_averager_message *a,
           const p2pi_averager_message *b)
@@ -68,7 +69,10 @@ set_of(const p2pi_averager_message *message, uint64_t history)
     return message->version.history == history ? CURRENT(message->task) : OUTDATED(message->task);
 }
 
-/* Returns the nodes that act, and sets their action and the nodes that it concerns. */
+/*
+ * Given the classes that are present, return those that act, and set their action and the classes that it concerns.
+ * If all current nodes want to leave while outdated ones remain, they must stay to pass on the state (is_needed).
+ */
 static unsigned
 apply_rules(unsigned present, p2pi_view_action *action, unsigned *chosen)
 {

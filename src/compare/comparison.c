@@ -219,7 +219,10 @@ add_trials(p2p_comparison *self, size_t i)
     return P2P_OK;
 }
 
-/* If one contestant needs more candidates for its list, or to leave an edge, then all get more. */
+/*
+ * Allow every contestant one more candidate if any has used up the budget but still has listed values to try, or has
+ * its best value at the edge of its grid. The latter can at most double the budget.
+ */
 static void
 raise_budget(p2p_comparison *self)
 {
@@ -333,7 +336,10 @@ take_scores(p2p_comparison *self)
 
 /* ---- verdicts */
 
-/* Better tuning might gain the resolution, and might avoid a value that fails with some seeds. A NaN never loses. */
+/*
+ * Estimate the scores that better tuning might have achieved: replace failed seeds by the median of the others, and
+ * apply the factor that a finer grid might gain. If the search has not settled, they are NaN and cannot be beaten.
+ */
 static void
 improve(double *out, const competitor *e, size_t seeds)
 {

@@ -72,7 +72,7 @@ append_number(const table *t, char *cell, double value)
         p2pi_text_append(cell, CELL_SIZE, "$%s$", text);
 }
 
-/* The two medians of a verdict must not look equal. */
+/* Returns enough significant digits to distinguish the median of every winner or loser from that of the first row. */
 static int
 digits_of(const p2p_standing *standings, size_t count)
 {

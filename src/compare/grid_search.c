@@ -1,6 +1,6 @@
 /*
  * Tunes one contestant by coordinate search on a logarithmic scale: each proposal changes one parameter of the best
- * candidate so far.
+ * candidate so far. A *probe* is a candidate that has been tried, together with its result.
  */
 #include "compare/grid_search.h"
 
@@ -208,7 +208,10 @@ keep_widest_untried(const p2pi_grid_search *self, refinement *widest, refinement
         *widest = other;
 }
 
-/* A gap counts twice if its end is unknown, or has failed: the best step size is often just below a divergence. */
+/*
+ * Consider refining grid g on one side of its best value. The gap counts double if its far end has not been tried
+ * with the other best values, or has failed, since the best step size is often just below one that diverges.
+ */
 static void
 consider_side(const p2pi_grid_search *self, refinement *widest, size_t g, int side)
 {
@@ -288,7 +291,9 @@ gain_of_grid(const p2pi_grid_search *self, size_t g)
                            : 1);
 }
 
-/* The logarithmic distance of two results. NaN or infinite: they have none, as after a divergence. */
+/*
+ * Returns the absolute log ratio of two results, which is not finite if they are incomparable, as after divergence.
+ */
 static double
 gain_between(const p2pi_probe *a, const p2pi_probe *b, bool by_score)
 {
@@ -298,7 +303,8 @@ gain_between(const p2pi_probe *a, const p2pi_probe *b, bool by_score)
 }
 
 /*
- * If each extension gains at most half as much as the one before, all further ones gain at most as much as the last.
+ * Returns true if extending the grid is unnecessary or promises little. If each extension gains at most half as much
+ * as the one before, all further ones gain at most as much as the last.
  */
 static bool
 has_settled(const p2pi_grid_search *self)

@@ -41,7 +41,10 @@ rare_counts(size_t count, double rate)
     return k;
 }
 
-/* The number of values below the true median is binomial. */
+/*
+ * Returns the median with a confidence interval between two order statistics. Their ranks follow from the binomial
+ * distribution of the number of values below the true median.
+ */
 p2p_median
 p2p_median_of(const double *values, size_t count)
 {
@@ -56,7 +59,10 @@ p2p_median_of(const double *values, size_t count)
     };
 }
 
-/* For positive values, this is tanh(log(b / a) / 2): it depends only on their ratio, and it is bounded. */
+/*
+ * Returns the relative difference (b - a) / (|a| + |b|). For positive values, this is tanh(log(b / a) / 2): it
+ * depends only on their ratio, and it is bounded.
+ */
 static double
 margin_of(double a, double b)
 {

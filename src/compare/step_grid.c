@@ -12,7 +12,7 @@ method_at(size_t index)
     return p2p_family_entry(P2P_FAMILY_METHOD, index);
 }
 
-/* The other names of the option follow a bar in p2p_option.key. */
+/* Returns true if `name` is among `names`, the aliases of an option separated by '|'. */
 static bool
 has_name(const char *names, const char *name, size_t length)
 {
@@ -50,7 +50,10 @@ find_value(const char *spec, const p2p_option *option)
     return NULL;
 }
 
-/* The value begins at `value`, and ends at a comma. Returns the length of the result. */
+/*
+ * Copy `spec`, turning the option value at `value` into a grid: 0.1 becomes {0.1}, and auto becomes auto*{1}. Returns
+ * the length of the result.
+ */
 static int
 print_grid(char *out, size_t capacity, const char *spec, const char *value)
 {

@@ -30,7 +30,7 @@ struct p2pi_attack {
 #define AMOUNT offsetof(attack_param, amount)
 #define NUMBER offsetof(attack_param, number)
 
-/* Entry i of the honest mean; *spread, unless NULL, becomes the standard deviation with h - 1. */
+/* Returns entry i of the honest mean, and sets *spread, unless NULL, to its sample standard deviation. */
 static double
 honest_mean(const p2pi_attack_scene *scene, size_t i, double *spread)
 {
@@ -89,7 +89,10 @@ normal_quantile(double probability)
     return 0.5 * (low + high);
 }
 
-/* The largest shift that wins the s supporters that a majority needs: Phi(z) = (n - f - s) / (n - f). */
+/*
+ * Returns z for "A Little Is Enough" (ALIE). The f attackers need s honest nodes on their side for a majority. For
+ * normally distributed entries, s lie beyond z standard deviations if Phi(z) = (n - f - s) / (n - f).
+ */
 static double
 alie_shift(const p2pi_attack_scene *scene)
 {
@@ -183,7 +186,11 @@ honest_radius(const p2pi_attack_scene *scene, p2p_view centre)
 
 typedef double direction_fn(const p2pi_attack_scene *scene, size_t i);
 
-/* A model moves against the gradients. All receivers get the same gradient, so the roots keep equal models. */
+/*
+ * Pull the model along `direction` with an error of `amount` times the radius of the honest vectors. A forged model
+ * is offset from the receiver's. A forged gradient is offset the opposite way from the honest mean, and is the same
+ * for all receivers, so the roots keep equal models.
+ */
 static p2p_status
 drag(const attack_param *p, const p2pi_attack_scene *scene, direction_fn *direction, p2p_vec out)
 {
@@ -531,6 +538,7 @@ p2pi_attack_pushes(const p2pi_attack *self)
     return self->table->apply == worst;
 }
 
+/* Returns true if the attack may send different vectors to different receivers. */
 bool
 p2pi_attack_divides(const p2pi_attack *self)
 {

@@ -1,4 +1,8 @@
-/* Implements vector attacks as filters. See attack_filter.h. */
+/*
+ * Implements vector attacks as message filters. An attack computes its vector from a *scene*, which holds what it
+ * knows of the honest nodes. That comes from the *board*, on which the nodes of one process post their vectors, or
+ * otherwise from the vectors last received. See attack_filter.h.
+ */
 #include "core/attack/attack_filter.h"
 
 #include <math.h>
@@ -6,6 +10,7 @@
 
 static const uint32_t model_kind = UINT32_MAX; /* on the board: the point of the gradients */
 
+/* Combine a round and a hop into one increasing number. It starts at 1, since a new board has 0 for "none yet". */
 static uint64_t
 hop_of(uint32_t round, uint32_t hop)
 {
@@ -43,7 +48,7 @@ ready(void *user, uint32_t round, uint32_t hop)
     return !self->is_byzantine[self->rank] || p2pi_board_complete(self->board, hop_of(round, hop));
 }
 
-/* ---- the scene of an attack. Its memory has a weight and a view for each node, their entries, and a model */
+/* ---- the scene. Its buffer holds a weight per node, a view per node, a vector per node, and finally one model */
 
 static bool
 reserve(p2pi_role *self, p2p_view shape)
@@ -97,7 +102,10 @@ add_node(const p2pi_role *self, const p2p_passing *what, size_t node, double wei
     ((double *)self->scene)[scene->honest++] = weight;
 }
 
-/* A Byzantine root uses its own honest gradient, so its model differs from that of the honest roots. */
+/*
+ * Returns an honest node's model if one is on the board, and otherwise this node's. They differ because a Byzantine
+ * root aggregates its true gradient instead of the forged one.
+ */
 static p2p_view
 honest_model(const p2pi_role *self, const p2p_passing *what)
 {
@@ -142,7 +150,7 @@ add_nodes(const p2pi_role *self, const p2p_passing *what, p2pi_attack_scene *sce
     }
 }
 
-/* Aggregators refuse larger entries, so these would have no effect. */
+/* Clamp the entries, because aggregators reject larger ones and the attack would then have no effect. */
 static void
 limit_entries(p2p_vec v)
 {

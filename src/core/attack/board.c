@@ -87,6 +87,7 @@ p2pi_board_post(p2pi_board *self, size_t node, uint64_t hop, uint32_t kind, p2p_
     pthread_mutex_unlock(&self->lock);
 }
 
+/* Record that the node has posted all its vectors up to this hop. */
 void
 p2pi_board_close(p2pi_board *self, size_t node, uint64_t hop)
 {

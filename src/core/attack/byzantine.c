@@ -25,7 +25,7 @@ read_rank(const char **text, size_t *rank)
     return true;
 }
 
-/* "3,5-7" */
+/* Mark the ranks in a list such as "3,5-7". */
 static p2p_status
 mark(const char *list, size_t nodes, unsigned char *is_byzantine)
 {
@@ -131,7 +131,10 @@ p2p_byzantine_nodes(const char *text, size_t nodes, unsigned char *is_byzantine)
     return st;
 }
 
-/* A node is at most one hop ahead of its neighbours. No node waits for a Byzantine one. */
+/*
+ * Create the store of honest vectors (board.h) if the attack needs it. Neighbours are at most one hop apart, so the
+ * diameter bounds the history to keep. Byzantine nodes are marked as finished, so that nobody waits for their posts.
+ */
 p2p_status
 p2pi_board_for(p2pi_board **out, const char *text, const p2p_topology *topology)
 {

@@ -12,13 +12,14 @@
 enum { AHEAD = 4 };        /* rounds between a forged announcement and its effect */
 enum { HUGE_BYTE = 0x47 }; /* a double of these bytes is 2e35, and a float is 5e4 */
 
+/* Returns the parameter of a tactic, usually its first round, or NaN if the attack does not include it. */
 static double
 option(const p2pi_forgery *self, p2pi_tactic tactic)
 {
     return p2pi_attack_control(self->role->attack, tactic);
 }
 
-/* The node may have skipped the round that the option names. */
+/* Returns true during the first round at or after the tactic's start; the node may have skipped that exact round. */
 static bool
 begins(p2pi_forgery *self, p2pi_tactic tactic, const p2pi_header *h)
 {
@@ -27,7 +28,7 @@ begins(p2pi_forgery *self, p2pi_tactic tactic, const p2pi_header *h)
     return self->first[tactic] == h->round + 1;
 }
 
-/* The payload has `known` given bytes, and then huge numbers. */
+/* Send neighbour i the first `known` bytes of `payload`, padded to h->payload bytes with huge numbers. */
 static int
 send_padded(const p2pi_forgery *self, size_t i, const p2pi_header *h, const uint8_t *payload, size_t known)
 {
@@ -78,7 +79,9 @@ forge_bye(const p2pi_forgery *self, size_t i, const p2pi_header *h)
     forge(self, i, *h, P2PI_BYE, bytes, p2pi_bye_write(bytes, &bye));
 }
 
-/* No later update can replace the highest version. */
+/*
+ * Report all edges between other nodes as down, with the highest version so that no update can supersede the claim.
+ */
 static void
 forge_link_state(const p2pi_forgery *self, size_t i, const p2pi_header *h)
 {
@@ -96,7 +99,10 @@ forge_link_state(const p2pi_forgery *self, size_t i, const p2pi_header *h)
     }
 }
 
-/* A gap in the sequence numbers makes the receiver drop the edge, and restore it. */
+/*
+ * Send a DATA message with any forgeries that are due. Skipping a sequence number makes the receiver drop the edge
+ * and resynchronise.
+ */
 static int
 send_vector(p2pi_forgery *self, size_t i, p2pi_header h, const uint8_t *payload)
 {
@@ -116,7 +122,7 @@ send_vector(p2pi_forgery *self, size_t i, p2pi_header h, const uint8_t *payload)
     return send_padded(self, i, &h, payload, h.payload);
 }
 
-/* L is the first number of phase 0. */
+/* Inflate the smoothness constant L, which is the first number in phase 0 of the start-up agreement. */
 static int
 send_numbers(const p2pi_forgery *self, size_t i, const p2pi_header *h, const uint8_t *payload)
 {
@@ -133,7 +139,7 @@ send_numbers(const p2pi_forgery *self, size_t i, const p2pi_header *h, const uin
                  h->kind == P2PI_PROPOSE ? p2pi_proposal_write(bytes, &p) : p2pi_agree_write(bytes, p.phase, &p.own));
 }
 
-/* The first false state is too long. The later ones are valid. */
+/* Resynchronise with a state of huge numbers. The first attempt is one byte too long; later ones are well formed. */
 static int
 send_false_state(const p2pi_forgery *self, size_t i, p2pi_header h, const uint8_t *payload)
 {

@@ -11,8 +11,8 @@
 static const double DECAY = 0.8; /* factor of the trust in a silent round */
 enum {
     FULL_ROUNDS = 3,      /* silent rounds with full trust. So a node that is a little slower keeps its weight */
-    FORGIVEN_ROUNDS = 12, /* by each exchange. So the rare exchanges with a very slow node restore no trust */
-    SILENT_MAX = 100      /* rounds. The trust is then negligible, but no denormal number */
+    FORGIVEN_ROUNDS = 12, /* deducted per exchange; too few for a very slow node to regain trust */
+    SILENT_MAX = 100      /* cap on the count, at which the trust is negligible but not yet subnormal */
 };
 
 /* Count a round of silence or recovery for each edge. Returns true if any trust factor has changed. */

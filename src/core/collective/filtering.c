@@ -185,6 +185,7 @@ p2pi_filter_apply(p2p_collective *c)
     return st;
 }
 
+/* Returns `reference` plus x - F(x), which removes the filter's effect, if that difference is stored. */
 p2p_vec
 p2pi_filter_undo(const p2p_collective *c, size_t neighbour, p2p_vec reference)
 {

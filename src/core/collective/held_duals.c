@@ -114,8 +114,9 @@ p2pi_hold_review(p2pi_comm *comm, uint32_t round, uint32_t rounds)
 /* ---- a node without state */
 
 /*
- * Mark all dual vectors of a joining node as unknown. It postpones each edge at most `delays` times. The edges of a
- * cycle give up at different times. After the first one, the gradients determine all others.
+ * Mark all dual vectors of a joining node as unknown. Restoring an edge may be postponed up to `delays` times while
+ * neither end knows them. The limit varies by edge, so that one edge in a cycle of such edges gives up first, after
+ * which the gradients determine the rest.
  */
 void
 p2pi_hold_nothing(p2pi_comm *comm, uint8_t delays)

@@ -36,7 +36,10 @@ p2pi_hop_begin(p2pi_hop *self)
     self->group->chosen = NULL;
 }
 
-/* Gossip after another route takes the direction of that route. */
+/*
+ * Add a transfer to this hop, with an empty message for now. The first transfer sets the hop's direction, and later
+ * ones must match it, except that gossip (P2PI_TO_ALL) accepts any.
+ */
 p2p_status
 p2pi_hop_use(p2pi_hop *self, p2pi_transfer *transfer, p2pi_direction direction)
 {
@@ -55,7 +58,7 @@ p2pi_hop_use(p2pi_hop *self, p2pi_transfer *transfer, p2pi_direction direction)
     return P2P_OK;
 }
 
-/* Papers also count the message that a root sends to itself. */
+/* Add this hop to the traffic counters. As in the literature, the nominal bits include a root's message to itself. */
 void
 p2pi_hop_count(p2pi_hop *self)
 {

@@ -202,7 +202,7 @@ add_noise(p2p_random *r, double deviation, p2p_vec to)
     }
 }
 
-/* Every block of a round has a number, and by it noise of its own. */
+/* Add the channel's noise to a sum. Blocks are numbered within the round, so each gets independent random draws. */
 void
 p2pi_radio_disturb(const p2pi_radio *self, const p2pi_loudness *l, p2p_vec sum)
 {

@@ -77,7 +77,7 @@ vector_for(const p2pi_comm *comm, const p2pi_state *s, size_t neighbour)
     return p2pi_is_zero(v) ? NULL : v.data;
 }
 
-/* Returns the size after the bytes. */
+/* Append len bytes at offset `size`, or only count them if out is NULL. Returns the new size. */
 static size_t
 append(uint8_t *out, size_t size, const void *bytes, size_t len)
 {

@@ -49,9 +49,9 @@ p2pi_shared_range_apply(p2pi_shared_range *self, p2pi_transfer *transfer)
 }
 
 /*
- * Double the range if entries fell outside it in this round, or warn if it cannot grow. A single entry that lags
- * behind makes its dual variable grow, so an adapting range grows until all entries follow. A range that widens
- * begins to adapt when LOOK rounds in a row had such an entry.
+ * Double the range if entries fall outside it, since even one lagging entry makes its dual variable grow. With
+ * `adapts` this happens at once, and with `widens` only after LOOK such rounds in a row. A fixed range is examined
+ * every LOOK rounds, and causes a warning instead.
  */
 void
 p2pi_shared_range_watch(p2pi_shared_range *self, const p2pi_comm *comm, char *warning, size_t cap)

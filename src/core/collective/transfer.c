@@ -153,12 +153,14 @@ p2pi_transfer_gain(const p2pi_transfer *self, p2pi_message message)
     return double_of(self, message, GAIN);
 }
 
+/* Returns true if the sender fitted the quantiser's range to this message, which it signals by negating the range. */
 bool
 p2pi_transfer_is_fitted(const p2pi_transfer *self, p2pi_message message)
 {
     return doubles_of_trailer(self) > RANGE && double_of(self, message, RANGE) < 0;
 }
 
+/* The restart cycle is the trailer's last float. It is sent plus 1, and capped here at 2^24 for a safe conversion. */
 uint32_t
 p2pi_transfer_cycle(const p2pi_transfer *self, p2pi_message message)
 {
@@ -265,7 +267,10 @@ decode(const p2pi_transfer *self, size_t member, p2pi_message message, p2p_vec y
     return p2p_compressor_decode(self->compressor, &env, message.bytes, message.len, y);
 }
 
-/* Returns the bytes for the compressor, and sets their environment. */
+/*
+ * Returns a member's message without its trailer, or its echo (a form that decodes faster, see echo.h) if there is
+ * one. Also sets the environment for decoding it.
+ */
 static p2pi_message
 fastest_form(const p2pi_transfer *self, size_t member, p2p_env *env)
 {

@@ -72,8 +72,8 @@ entry_of(const p2pi_bounded_simplex *self, const double *steps, p2p_vec y, size_
 }
 
 /*
- * The shift theta lies between low and high, which decides about some entries. The other ones count as free, and each
- * pass decides about more of them.
+ * Subtract theta steps from y, such that clipping the result gives the total. The bracket [low, high] around theta
+ * fixes some entries at a bound. Each pass solves for theta with the others unconstrained, and narrows the bracket.
  * Source: Kiwiel, "Variable fixing algorithms for the continuous quadratic knapsack problem", JOTA 136, 2008.
  */
 void

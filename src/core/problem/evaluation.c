@@ -155,7 +155,7 @@ p2p_problem_duality_gap(p2p_problem *self, p2p_view z, p2p_view f, double *gap)
     return P2P_OK;
 }
 
-/* A plug-in may use the name prox for an option of its own. */
+/* Parse the method's prox option, or "none". The offset distinguishes it from a plug-in's own option of that name. */
 p2p_status
 p2pi_prox_of_method(const p2p_spec *method, p2pi_prox *out)
 {
@@ -172,7 +172,10 @@ p2pi_prox_of_method(const p2p_spec *method, p2pi_prox *out)
     return p2pi_prox_parse(out, p2pi_span_of("none"));
 }
 
-/* If the bounds exclude 0, the smallest coefficients that they allow stand in for the constant. */
+/*
+ * Set x to the model with the best constant prediction, or return false if it is unknown. If the bounds exclude 0,
+ * the smallest coefficients that they allow stand in for the constant.
+ */
 bool
 p2pi_problem_constant_model(const p2p_problem *self, p2p_vec x)
 {

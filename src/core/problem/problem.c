@@ -147,7 +147,9 @@ optimiser_of_range(const p2p_problem *whole, size_t from, size_t dim)
     return range;
 }
 
-/* A layer that is cut becomes one column. */
+/*
+ * Create a problem that describes `dim` entries starting at `from`. A partly covered layer becomes a single column.
+ */
 p2p_status
 p2pi_problem_of_range(p2p_problem **out, const p2p_problem *whole, size_t from, size_t dim)
 {

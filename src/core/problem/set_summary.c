@@ -47,7 +47,10 @@ probe(p2p_problem *self, double scale, p2p_vec x)
     return fabs(sum / unit) < 0x1p62 ? llround(sum / unit) : 0;
 }
 
-/* Small points show small weights of a regulariser, and large points show distant bounds of a set. */
+/*
+ * Hash the results of a user-defined prox at fixed points, so that the nodes can compare their functions. Small
+ * points show small weights of a regulariser, and large points show distant bounds of a set.
+ */
 p2p_status
 p2pi_problem_probe_prox(p2p_problem *self, unsigned long long *out)
 {

@@ -60,7 +60,10 @@ partition(p2pi_churn *self, double until)
     self->healed = until;
 }
 
-/* Returns true if the node must be killed. Kills are as frequent as the other two faults together. */
+/*
+ * Start a random fault: a partition or a freeze with probability 1/4 each, or else a crash. Returns true if the
+ * caller must kill *node.
+ */
 static bool
 begin_fault(p2pi_churn *self, double now, size_t *node)
 {

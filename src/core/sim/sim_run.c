@@ -118,7 +118,7 @@ join_network(p2pi_sim_run *self, size_t rank)
 /*
  * ---- the work of a node
  *
- * Every gradient takes `compute`. A step runs at one instant of the virtual clock, and usually evaluates one gradient,
+ * Every gradient takes `compute`. A step runs at one instant of the virtual clock, and usually has one gradient,
  * so that time passes before the step, while the node still answers messages. A step without a gradient leaves it to
  * the next one. All further gradients, such as probes and local steps, keep the processor busy: the packets that
  * follow them leave later, and the node takes no step or tick meanwhile.
@@ -189,7 +189,7 @@ defer_if_busy(p2pi_sim_run *self, size_t rank)
     return true;
 }
 
-/* Without a time of computing, all stages that are complete are finished at once. */
+/* Take a step if one is due, and schedule the next. If computing takes no virtual time, take all possible steps. */
 static void
 compute(p2pi_sim_run *self, size_t rank, double now)
 {
@@ -269,7 +269,7 @@ stop_all(p2pi_sim_run *self)
         }
 }
 
-/* A Byzantine node may wait for vectors on the board. No event announces them. */
+/* Poll the attackers, because no event tells them when the honest vectors appear in the shared store (board.h). */
 static void
 settle_byzantine(p2pi_sim_run *self)
 {
@@ -440,7 +440,7 @@ p2pi_sim_run_revive(p2pi_sim_run *self, size_t rank)
     return P2P_OK;
 }
 
-/* Such a node may still linger. Nobody would start it again. */
+/* A node that has finished, even if it still lingers, is not killed, because in practice nobody would restart it. */
 static bool
 has_result(const actor *a)
 {

@@ -47,7 +47,7 @@ run_sim(const p2p_node_config *config, const p2p_sim_links *links, p2pi_problem_
     return p2pi_sim_run_status(run);
 }
 
-/* ---- threads */
+/* ---- threads. A `hand` is one node with its thread, and the `crew` is the state that they share */
 
 typedef struct {
     p2p_problem *problem;
@@ -148,7 +148,7 @@ join_hands(crew *c)
     }
 }
 
-/* If the calling thread is cancelled, the nodes are still running. */
+/* Stop and free all nodes. They may still be running if the calling thread has been cancelled. */
 static void
 clear_crew(crew *c)
 {

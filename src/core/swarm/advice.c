@@ -15,13 +15,11 @@
 /* Each trial allocates the vectors of a method. With long vectors, only the usual methods are tried. */
 enum { NAMES_MAX = 3, LONG_VECTOR = 1 << 16 };
 
-/*
- * These are usual too. They accept settings that the recommended methods refuse, such as a channel or changing edges.
- */
+/* Tried after the recommended methods, since they accept further settings, such as a channel or changing edges. */
 static const char *const baselines[] = { "dyna-cold", "dyna-cold-vi", "choco", "robust-gossip", "diloco", "local-sgd",
                                          "allreduce", "dgd",          "gd",    "extragradient" };
 
-/* If no method fits the settings, one of them changes. */
+/* A change to the settings that is tried if no method accepts them as they are. `words` describes it to the user. */
 typedef struct {
     const char *compressor; /* NULL: it stays */
     const char *options, *words;
@@ -97,7 +95,7 @@ try_name(advice_search *self, const char *name)
         try_method(self, method);
 }
 
-/* The catalogue lists related methods side by side. */
+/* Try the methods in order of distance from the refused one in the table, where related methods are adjacent. */
 static void
 try_nearest(advice_search *self)
 {
@@ -111,7 +109,7 @@ try_nearest(advice_search *self)
     }
 }
 
-/* The last place is left for a relative of the refused method. */
+/* Collect suggestions, reserving the last for a method related to the refused one. */
 static void
 find_methods(advice_search *self)
 {

@@ -52,7 +52,7 @@ p2pi_swarm_founder(const p2p_swarm *swarm, size_t rank, p2p_card *out)
     copy(out->signing_key, sizeof out->signing_key, founder->signing_key);
 }
 
-/* Returns true if only these characters occur. */
+/* Returns true if the text contains only letters, digits and characters from `others`. */
 static bool
 consists_of(const char *text, const char *others)
 {

@@ -107,8 +107,11 @@ p2pi_layer_patterns_check(const char *overrides, const p2p_layer *layers, size_t
     return P2P_OK;
 }
 
-/* A lossless compressor needs no layers, and some methods accept no other. One layer is the model. A method that
- * compresses by its own options finds the layers by itself, unless some have a compressor of their own. */
+/*
+ * Write the compressor spec, wrapped in layers(...) if the settings require it. Without per-layer overrides, the
+ * wrapper is omitted for a single layer, for a method with its own compression, and for the identity, which some
+ * methods require unwrapped.
+ */
 p2p_status
 p2pi_granular_compressor(const p2pi_description *v, const p2p_problem *problem, char text[P2PI_SPEC_MAX])
 {

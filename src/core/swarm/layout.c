@@ -88,7 +88,10 @@ p2pi_swarm_relay_between(const p2p_swarm *swarm, size_t i, size_t j)
     return p2pi_endpoint_is_relay(higher) ? higher : NULL;
 }
 
-/* Two members that have joined later may be behind NAT. Their edge then stays down. */
+/*
+ * Reject edges between two nodes behind NAT that have no relay. Once the membership has changed (swarm->cards), such
+ * edges are tolerated and simply stay down.
+ */
 static p2p_status
 check_nat(const p2p_topology *topology, const p2p_swarm *swarm)
 {
@@ -112,7 +115,7 @@ check_nat(const p2p_topology *topology, const p2p_swarm *swarm)
     return P2P_OK;
 }
 
-/* Simulated swarms have no keys at all. */
+/* Returns the lowest rank whose key has been removed, or SIZE_MAX. A simulated swarm has no keys to begin with. */
 static size_t
 find_removed(const p2p_swarm *swarm)
 {

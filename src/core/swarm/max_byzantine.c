@@ -170,7 +170,7 @@ least_connected(const p2p_topology *graph)
     return least;
 }
 
-/* A random graph can lack the disjoint paths. */
+/* Returns the topologies to suggest. The random graph is tested first, since it may have too few disjoint paths. */
 static p2p_text
 suitable_graphs(const p2pi_description *v, size_t nodes, size_t degree)
 {
@@ -185,7 +185,10 @@ suitable_graphs(const p2pi_description *v, size_t nodes, size_t degree)
     return all;
 }
 
-/* The disjoint paths suffice for an agreement. But the hub of a wheel can still pull each of the other nodes. */
+/*
+ * Require 2 f + 2 neighbours per node unless the graph is complete. Having enough disjoint paths for agreement is not
+ * sufficient: in a wheel graph, a malicious hub could still bias every other node.
+ */
 p2p_status
 p2pi_max_byzantine_check_degree(const p2pi_description *v, const p2p_topology *graph)
 {
@@ -276,7 +279,10 @@ p2pi_max_byzantine_check_server(const p2pi_description *v)
 
 /* ---- weights */
 
-/* Each node has counted the shards of a common file itself. It cannot verify the rows of another site. */
+/*
+ * Returns the row counts to use as weights, or NULL. They are trusted only for shards of a common file, which every
+ * node can count itself.
+ */
 static const size_t *
 rows_of_shards(const p2p_problem *problem, size_t nodes)
 {

@@ -26,7 +26,7 @@ mentioned(const p2p_swarm *swarm, const char *text, size_t at, size_t *end)
     return p2p_swarm_node_name(swarm, strtoul(text + at + WORD, NULL, 10));
 }
 
-/* Returns the length of the name in its parentheses, if it is now at the start of `rest`. Else 0. */
+/* Insert " (name)" at the start of `rest` unless it is already there. Returns its length, or 0 if it does not fit. */
 static size_t
 insert(char *rest, size_t cap, const char *name)
 {

@@ -10,7 +10,7 @@
 #include <p2popt/compressor.h>
 #include <p2popt/internal/topology_details.h>
 
-enum { USUAL_DIM = 1000 }; /* entries. The handshake compares the method before the dimension may be known */
+enum { USUAL_DIM = 1000 }; /* assumed, since the handshake may need the method before the dimension is known */
 
 /* A fixed graph has a root (parameter server) if it is complete or a star around node 0. */
 static unsigned
@@ -36,7 +36,7 @@ needs_its_layers(const p2p_compressor *compressor)
            (traits & (P2P_CONTRACTIVE | P2P_UNBIASED)) == P2P_CONTRACTIVE;
 }
 
-/* The nodes report a compressor that does not fit their dimension. */
+/* A compressor that cannot be built for USUAL_DIM is no error here, since the nodes test the real dimension. */
 static unsigned
 requirements_of_compressor(const p2p_spec *spec)
 {

@@ -94,10 +94,7 @@ p2pi_resolver_keep(p2pi_resolver *self)
     self->failed_turns = 0;
 }
 
-/*
- * Returns the next of the host's addresses to try. The turns follow the alphabet, because a name server may change
- * its order with every answer.
- */
+/* Returns the host's next address in lexicographic order, because the name server's order may change at any time. */
 static const char *
 next_endpoint(const p2pi_resolver *self)
 {

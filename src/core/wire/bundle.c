@@ -26,6 +26,10 @@ p2pi_bundle_bytes(p2pi_bundled bundle, size_t last, p2pi_bundled message)
     return (bundle.len > 0 ? bundle.len + write_prefix(prefix, last) : 0) + message.len;
 }
 
+/*
+ * Write the bundle followed by `message`. All messages but the final one have a length prefix, so the previous final
+ * message, of `last` bytes, now gets one.
+ */
 void
 p2pi_bundle_join(uint8_t *out, p2pi_bundled bundle, size_t last, p2pi_bundled message)
 {

@@ -15,7 +15,7 @@ enum {
 
 static const double operations_per_second = 1e9; /* of one core; an estimate */
 
-/* A compressor that does not know its bytes counts as identity. */
+/* Returns the compressed bytes per entry, or the uncompressed size if the compressor has no nominal size. */
 static double
 entry_bytes(const p2pi_situation *is, const char *spec)
 {
@@ -29,7 +29,7 @@ entry_bytes(const p2pi_situation *is, const char *spec)
     return bits > 0 ? bits / 8 / (double)shape.dim : is->entry;
 }
 
-/* The connections of a node share its line. */
+/* Returns the time to send a vector to all neighbours. `bandwidth` limits each link, and `line` their total rate. */
 static double
 message_seconds(const p2pi_situation *is, size_t neighbours, const char *compressor)
 {

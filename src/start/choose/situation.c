@@ -84,7 +84,7 @@ add_convexity(p2pi_situation *self, p2p_problem *problem)
         self->flags |= P2PI_IF_STRONG | (self->flags & P2PI_IF_GAME ? 0 : P2PI_IF_CONVEX);
 }
 
-/* The problem has the rows of this many nodes. */
+/* Record the properties of a problem whose rows will be divided among `nodes` nodes. */
 static void
 add_problem(p2pi_situation *self, const p2p_swarm *swarm, p2p_problem *problem, size_t nodes)
 {
@@ -98,8 +98,9 @@ add_problem(p2pi_situation *self, const p2p_swarm *swarm, p2p_problem *problem, 
 }
 
 /*
- * Two made-up rows, or one for a matrix, show only the kind of the problem. If they do not fit its options, such as
- * the positive class, the name alone counts. No Hessians are sent, because their size is unknown.
+ * Classify a problem whose data cannot be opened by building it on two dummy rows, or one for a matrix. If its
+ * options, such as the positive class, reject these rows, it is built without options. Methods that send Hessians are
+ * excluded, because the dimension is unknown.
  */
 static p2p_status
 assume_problem(p2pi_situation *self, const p2p_swarm *swarm, const char *path)
@@ -121,7 +122,7 @@ assume_problem(p2pi_situation *self, const p2p_swarm *swarm, const char *path)
     return P2P_OK;
 }
 
-/* The nodes report a problem that cannot be opened. */
+/* Record the problem that the settings describe. A failure to open it is left for the nodes to report. */
 static p2p_status
 add_problem_of_keys(p2pi_situation *self, const p2p_swarm *swarm)
 {
@@ -212,7 +213,10 @@ add_keys(p2pi_situation *self, const p2p_swarm *swarm)
 
 /* ---- the network */
 
-/* The simulator reports a wrong spec. */
+/*
+ * Take the link speeds from the caller, the simulated transport or the defaults, in this order of preference. An
+ * invalid transport spec is left for the simulator to report.
+ */
 static void
 add_links(p2pi_situation *self)
 {

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The bytes of one rank. The MAC covers the hash of the note, and so the note. */
+/* One rank's contribution. The note, which holds rank 0's settings, is sent later and authenticated by its hash. */
 typedef struct {
     char place[32]; /* "p2popt RANK/NODES" */
     char card[P2PI_CARD_TEXT];

@@ -11,12 +11,15 @@
 
 enum { SECRET_MIN = 16 }; /* characters */
 
-/* A rank and a number of ranks, for a meeting. */
+/* The names of the variables in which a launcher passes the rank and the number of ranks. */
 typedef struct {
     const char *rank, *nodes;
 } numbering;
 
-/* The innermost launcher comes first. Only a step of Slurm counts: a batch script has SLURM_PROCID too. */
+/*
+ * Launchers can be nested, so the innermost comes first. Slurm is recognised by a variable of its job steps, because
+ * SLURM_PROCID is also set in a batch script.
+ */
 static const numbering numberings[] = {
     { "RANK", "WORLD_SIZE" },
     { "OMPI_COMM_WORLD_RANK", "OMPI_COMM_WORLD_SIZE" },
@@ -118,7 +121,7 @@ find_pmix(p2p_launcher *self)
     return read_number("PMIX_RANK", 0, P2PI_RANKS_MAX - 1, &self->rank);
 }
 
-/* Without these errors, an application might run each rank as a separate swarm. */
+/* Reject an incomplete set of launcher variables, with which each rank might otherwise run as a separate swarm. */
 static p2p_status
 check_leftovers(void)
 {

@@ -65,7 +65,7 @@ p2pi_meeting_address_find(p2pi_meeting_address *self, const p2p_launcher *launch
     return self->rank == 0 ? P2P_OK : await_host(self);
 }
 
-/* The notices of a meeting are for people who invite. */
+/* Forward only warnings and errors, since a meeting's notices are meant for interactive invitations. */
 static void
 forward_warning(void *user, int level, size_t rank, const char *line)
 {

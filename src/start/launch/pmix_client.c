@@ -48,7 +48,7 @@ static struct {
     const char *(*describe)(int status);
 } pmix;
 
-/* It is static, because a fence can end after its caller has given up. */
+/* The state of the fences (barriers) is static, because the callback may run after the caller has timed out. */
 static struct {
     pthread_mutex_t lock;
     pthread_cond_t ended;
@@ -72,7 +72,7 @@ find_exchange(void *library)
            load_symbol(library, "PMIx_Fence_nb", &pmix.fence) && load_symbol(library, "PMIx_Get", &pmix.get);
 }
 
-/* The plugins of libpmix need its symbols. The library stays loaded, because MPI may use it too. */
+/* Load libpmix with RTLD_GLOBAL, which its plug-ins need. It is never unloaded, because MPI may use it too. */
 static p2p_status
 load(void)
 {

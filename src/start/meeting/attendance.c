@@ -36,6 +36,7 @@ check_members(const p2pi_attendance *self)
     return P2P_OK;
 }
 
+/* Start answering the other sites' connectivity probes, if this site has a port. */
 static p2p_status
 light_beacon(p2pi_attendance *self)
 {
@@ -92,6 +93,7 @@ consider(void *user, const char *offer, size_t rank, size_t nodes, bool again)
 
 /* ---- the visits */
 
+/* A site that has committed to a proposal may have missed the decision, so it probes for running neighbours. */
 static p2p_status
 watch_if_in_doubt(p2pi_attendance *self)
 {
@@ -135,7 +137,7 @@ conclude_visit(p2pi_attendance *self, p2p_status st, p2p_swarm **out)
     }
     if (self->last.found_node && self->journal.promise != NULL) /* the next visit begins the watch */
         return P2P_OK;
-    /* The refusal of a node is plain text. Once the inviter has answered, a forged one must not end the attendance. */
+    /* A node's refusal is unauthenticated and could be forged, so it is ignored once the inviter has answered. */
     if (self->last.found_node && !self->last.was_heard && !self->misses_inviter) {
         p2pi_journal_remove(&self->journal);
         return p2p_fail(P2P_EREFUSED, "the ticket has been used or is void: the swarm at %s is already running",

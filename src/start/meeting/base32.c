@@ -21,7 +21,10 @@ p2pi_base32_encode(char *text, const uint8_t *bytes, size_t len)
     *text = '\0';
 }
 
-/* The bits after the last byte must be 0, so that no two words have the same bytes. */
+/*
+ * Returns the number of bytes, or 0 if the text is invalid or too long. Case and white space are ignored. The padding
+ * bits must be 0, so that the encoding is unique.
+ */
 size_t
 p2pi_base32_decode(uint8_t *bytes, size_t cap, const char *text)
 {

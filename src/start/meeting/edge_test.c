@@ -15,7 +15,10 @@
 
 enum { ATTEMPTS = 2 };
 
-/* The preview has the graph also if two neighbours are behind NAT. */
+/*
+ * Reset the test and find this site's neighbours. The graph comes from the preview, a configuration without
+ * endpoints, because that can be built even if two neighbours are behind NAT.
+ */
 static p2p_status
 prepare(p2pi_edge_test *self, const p2pi_meeting_proposal *proposal, p2p_neighbourhood *near)
 {
@@ -51,7 +54,10 @@ add_probe(p2pi_edge_test *self, const p2pi_meeting_proposal *proposal, size_t ra
     return p2pi_dial_plan(&probe->dial, &way);
 }
 
-/* All sites have reached the door. It is at their relay, or at the host of the inviter. */
+/*
+ * Returns true if the edge to `rank` is known to work because every site has reached the meeting address `door`. This
+ * covers edges through the relay, and those of an inviter that was reached directly.
+ */
 static bool
 needs_no_probe(const p2pi_meeting_proposal *proposal, size_t rank, const char *door)
 {
@@ -77,7 +83,10 @@ p2pi_edge_test_begin(p2pi_edge_test *self, const p2pi_meeting_proposal *proposal
     return p2pi_prober_start(&self->prober, self->probes, self->count);
 }
 
-/* Only a knock can distinguish the door from a node (visit.h). */
+/*
+ * Start probing the neighbours for running nodes. The meeting address `door` is skipped, because a probe cannot tell
+ * the meeting's socket from a node's; only a join request can (visit.h).
+ */
 p2p_status
 p2pi_edge_test_watch(p2pi_edge_test *self, const p2pi_meeting_proposal *proposal, const char *door)
 {

@@ -13,7 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Seconds: for which two processes may claim one rank, and in which the knock of a dead one may still arrive. */
+/* In seconds: how long two processes may compete for a rank, and how late a dead process's knock may arrive. */
 enum { CONTEST = 2 * P2PI_MEETING_SILENCE, IN_TRANSIT = 1 };
 
 size_t
@@ -236,8 +236,8 @@ conflict(const p2p_card *a, const p2p_card *b)
 }
 
 /*
- * Returns false if another site has the key or the endpoint. An absent guest loses them: its process has freed the
- * port.
+ * Returns false if another site has the key or endpoint of `card`. An absent guest has released its port, so its
+ * conflicting record is removed or changed instead.
  */
 static bool
 claim(p2pi_guest_list *self, size_t rank, const p2p_card *card)
@@ -338,7 +338,10 @@ admit_by_ticket(p2pi_guest_list *self, const p2pi_knock *knock, double now, size
     return now < ticket->expiry ? arrive(self, *rank, knock) : P2PI_REFUSED_EXPIRED;
 }
 
-/* A rank that starts again has a new key. It gets its place when the first process is silent, or is refused. */
+/*
+ * Handle a second process that claims an occupied rank, as a restarted rank does with its new key. It is refused if
+ * the first process is still knocking, and otherwise waits for that process to be marked absent.
+ */
 static p2pi_admission
 contest(p2pi_place *place, double now)
 {

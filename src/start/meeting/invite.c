@@ -21,6 +21,7 @@ typedef struct {
     p2p_swarm *settings;
 } invitation;
 
+/* Record this site's signing key as the one that admits later members. */
 static p2p_status
 name_admitter(invitation *self)
 {
@@ -52,7 +53,10 @@ take_settings(invitation *self, const p2p_swarm *settings)
     return P2P_OK;
 }
 
-/* The subject has all that the tickets depend on, except the address. Other settings only need a new agreement. */
+/*
+ * Open the saved meeting, which is resumed only if its subject matches. The subject lists everything that the tickets
+ * depend on, except the address. If other settings change, the guests merely have to agree again.
+ */
 static p2p_status
 open_journal(invitation *self)
 {
@@ -72,6 +76,7 @@ open_journal(invitation *self)
     return st;
 }
 
+/* Create the inviter's peer record, and put the address and key at which guests reach it into the ticket. */
 static p2p_status
 open_door(invitation *self)
 {
@@ -116,7 +121,10 @@ take_place(invitation *self, size_t guests)
                              m->listen != NULL ? m->listen : r->cards[0].endpoint, m->identity->public_key);
 }
 
-/* After its decision, the inviter opens no door again. A guest that has missed it finds the nodes (edge_test.h). */
+/*
+ * Obtain the agreed swarm by running the meeting, or from the journal if it has already been decided. In that case
+ * the inviter does not listen again, and a guest that missed the decision detects the running nodes (edge_test.h).
+ */
 static p2p_status
 decide(invitation *self, p2p_swarm **out)
 {

@@ -42,7 +42,10 @@ publish_proposal(late_invitation *self, p2pi_guest_list *list, p2pi_step step)
     return st;
 }
 
-/* Sites on one machine have the same default name. The seat is appended if it fits. */
+/*
+ * Sign the guest's peer record and give it the seat (a vacant rank). Sites on one machine have the same default name,
+ * so a duplicate name gets the seat as a suffix, or is dropped if that does not help.
+ */
 static p2p_status
 sign_card(late_invitation *self, p2p_card card)
 {

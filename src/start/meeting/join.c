@@ -12,7 +12,10 @@
 #include <string.h>
 #include <time.h>
 
-/* These mistakes do not cost the ticket. A ticket does not expire after its first use. */
+/*
+ * Detect mistakes before contacting the inviter, which would use up the ticket. A resumed meeting ignores the expiry,
+ * since it applies only to the first use.
+ */
 static p2p_status
 check_ticket(const p2pi_attendance *self)
 {
@@ -30,7 +33,10 @@ check_ticket(const p2pi_attendance *self)
     return self->meeting.data != NULL ? p2pi_offer_check_table(self->meeting.data) : P2P_OK;
 }
 
-/* A member on the same machine has a port that looks free, because its node has ended. */
+/*
+ * Contact the inviter, moving to another port whenever it reports a duplicate endpoint. The port of another member on
+ * this machine looks free while that member's node is not running.
+ */
 static p2p_status
 visit_with_free_port(p2pi_attendance *self, int waits_for_inviter, p2p_swarm **out)
 {
@@ -55,7 +61,8 @@ max_wait(const p2pi_attendance *self)
 }
 
 /*
- * A new guest needs an answer at once, because its address may be wrong. Later it outlasts a restart of the inviter.
+ * Keep contacting the inviter until the swarm is agreed. The first contact must succeed promptly, since the address
+ * may be wrong. After that, the guest waits long enough for the inviter to be restarted.
  */
 static p2p_status
 attend(p2pi_attendance *self, p2p_swarm **out)
@@ -76,7 +83,7 @@ attend(p2pi_attendance *self, p2p_swarm **out)
     return st;
 }
 
-/* The pair code names the ticket and the key, and does not reveal the secret. */
+/* The journal is labelled with the pair code, which identifies the ticket and key without revealing the secret. */
 static p2p_status
 join(p2pi_attendance *self, p2p_swarm **out)
 {

@@ -25,7 +25,7 @@ enum { SPEC_SIZE = 2 * P2P_TEXT_MAX };
 
 /* ---- the data */
 
-/* Each site has its own path, and its own options for reading its file. */
+/* Keep only the shared options of the `data` setting, since each site has its own path and reading options. */
 static p2p_status
 remove_path(p2p_swarm *offer)
 {
@@ -47,7 +47,10 @@ p2pi_offer_check_table(const char *data)
     return p2pi_lines_has_parts(origin.input.path, origin.format->suffixes) ? P2P_OK : P2P_EIO;
 }
 
-/* The order of the features does not matter, so the digests of their names are added. */
+/*
+ * Returns a digest of the data set's column names, or 0 if they are unknown. The checksums of the names are added, so
+ * the order of the features does not matter.
+ */
 uint32_t
 p2pi_offer_columns(const p2p_swarm *swarm)
 {
@@ -82,7 +85,10 @@ insert_path(p2p_swarm *swarm, const char *data)
 
 /* ---- the graph */
 
-/* A spec can contain another one. The names of specs and of their options have no other spelling. */
+/*
+ * Returns true if a topology spec may refer to a file. It searches the whole text because specs can be nested, and
+ * relies on these two names having no aliases.
+ */
 static bool
 names_file(const char *spec)
 {
@@ -101,7 +107,10 @@ list_edges(const p2p_topology *graph, char spec[SPEC_SIZE])
     }
 }
 
-/* The hash covers the weights and the directions. */
+/*
+ * Replace the offer's topology by an explicit edge list. Comparing the hashes detects any weights or directions that
+ * the list would lose.
+ */
 static p2p_status
 inline_graph(p2p_swarm *offer, const p2p_swarm *swarm)
 {

@@ -55,7 +55,10 @@ p2pi_meeting_conclude(p2p_meeting *given, p2p_meeting *self, p2p_swarm **swarm, 
     return status;
 }
 
-/* Returns false if the host has no port, and gets the default. An IPv6 address may lack its brackets. */
+/*
+ * Turn HOST[:PORT] into an endpoint, adding brackets to a bare IPv6 address. Returns true if a port was given;
+ * otherwise FIRST_PORT is used.
+ */
 static bool
 complete(const char *host, char endpoint[ENDPOINT_SIZE])
 {
@@ -133,7 +136,10 @@ find_inviter(const p2pi_host_endpoints *all)
     return all->count > 0 ? all->at[0] : NULL;
 }
 
-/* Only a ticket that names this machine leads to a loopback address. */
+/*
+ * Guess the address at which others reach this site, given the inviter's `address` or NULL. Loopback is accepted only
+ * if the inviter is local too.
+ */
 static p2p_status
 guess_host(char host[P2PI_ADDRESS_TEXT], const p2p_meeting *m, const char *address)
 {
@@ -158,7 +164,10 @@ guess_host(char host[P2PI_ADDRESS_TEXT], const p2p_meeting *m, const char *addre
     return P2P_OK;
 }
 
-/* A guest that needs a proxy to reach the inviter is not in its network. */
+/*
+ * Choose the endpoint to advertise. Unless a host is given, a site that reaches the meeting through a proxy or relay
+ * is assumed to be unreachable, and opens no port.
+ */
 static p2p_status
 find_endpoint(p2p_meeting *m, const char *address, const char *earlier, char endpoint[ENDPOINT_SIZE])
 {

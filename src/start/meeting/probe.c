@@ -19,11 +19,12 @@
 #include <unistd.h>
 
 enum { GREETING = 0xff /* the first byte of ZMTP */, LENGTH = 9, THREADS = 32 };
-/* Seconds: for an answer, for the bytes of a probe, and at most between two attempts. */
+/* In seconds: the prober's wait for an answer, the beacon's wait for a question, and the longest retry delay. */
 enum { ANSWER = 8, QUESTION = 1, PAUSE_MAX = 10 };
 
 static const uint8_t question[LENGTH] = { GREETING, 'p', '2', 'p', 'o', 'p', 't', ' ', '?' };
 
+/* A beacon's answer is a zero byte, which distinguishes it from a node's greeting, and a hash of its public key. */
 static void
 answer_of(const char *key, uint8_t answer[LENGTH])
 {
@@ -155,7 +156,10 @@ struct p2pi_beacon {
     atomic_int visits;
 };
 
-/* A node gets no byte: ZeroMQ does not connect again after a wrong greeting. */
+/*
+ * Answer a probe, or count a connection from a running node. Nothing is sent to a node, because ZeroMQ would not
+ * reconnect after an invalid greeting.
+ */
 static void
 serve(p2pi_beacon *self, p2pi_stream *stream)
 {

@@ -98,7 +98,10 @@ open_swarm(const p2pi_meeting_proposal *self, p2p_swarm **out)
     return take_signed_cards(self, out);
 }
 
-/* The swarm would refuse other columns only after the guest has got its seat. */
+/*
+ * Compare the digests of the column names, where 0 means unknown. The running swarm would detect a mismatch too, but
+ * only after the guest had taken a seat.
+ */
 static p2p_status
 check_columns(const p2pi_meeting_proposal *self, unsigned long of_inviter)
 {
@@ -157,7 +160,7 @@ p2pi_proposal_take(p2pi_meeting_proposal *self, const char *text, size_t rank, s
     return copy[0] != SEPARATOR ? open_swarm(self, &self->swarm) : P2P_OK;
 }
 
-/* Each peer record is a line that starts with the public key. */
+/* Restore a proposal from the journal. This site's rank is the number of the line that starts with its public key. */
 p2p_status
 p2pi_proposal_recall(p2pi_meeting_proposal *self, const char *text)
 {

@@ -23,7 +23,7 @@ enum {
     TICK = 50 /* milliseconds */,
     BATCH = 256 /* messages between two ticks, in addition to those of the guests */
 };
-/* In a period of SWEEP seconds, the log gets REFUSALS lines, and FLOOD connections of strangers are a flood. */
+/* Per SWEEP seconds, at most REFUSALS refusals are logged, and over FLOOD unexpected connections count as a flood. */
 enum { SWEEP = 4, REFUSALS = 5, FLOOD = 50 };
 enum { DAY = 86400, LIFETIME_MAX = 365 * DAY };
 
@@ -61,7 +61,10 @@ has_current_offer(const p2pi_guest_list *list)
     return list->offer != NULL && list->offered == list->roster;
 }
 
-/* An offer that contains peer records is out of date as soon as one of them changes. */
+/*
+ * Send a guest what it needs next: a refusal, the final peer records, the offer, or else a progress report. An offer
+ * is withheld if a peer record has changed since it was made.
+ */
 static void
 answer(reception *self, size_t rank)
 {
@@ -158,7 +161,10 @@ proves_key(const reception *self, const p2pi_knock *knock, const p2pi_delivery *
            sodium_memcmp(proof, knock->proof, sizeof proof) == 0;
 }
 
-/* Once the peer records have been sent, a guest's node may connect, and its messages are not knocks. */
+/*
+ * Authenticate a knock, and admit or refuse its sender. Once the peer records have been sent, a guest's node may
+ * connect, and its messages are not knocks.
+ */
 static void
 take(reception *self, const p2pi_delivery *delivery)
 {
@@ -214,7 +220,10 @@ belongs_to_guest(const void *user, int fd)
     return false;
 }
 
-/* A guest whose handshake is interrupted connects again. */
+/*
+ * Periodically close the connections that belong to no known guest, and warn of floods and relay errors. A new guest
+ * whose handshake this interrupts simply reconnects.
+ */
 static void
 watch_door(reception *self)
 {
@@ -340,7 +349,7 @@ release_cards(reception *self)
     return P2P_OK;
 }
 
-/* The guests receive each change as soon as the journal has it. */
+/* Update the guest list and advance the agreement. Changes are saved in the journal before the guests are told. */
 static p2p_status
 advance(reception *self)
 {
@@ -430,7 +439,10 @@ p2pi_reception_is_over(p2p_status status)
     return status == P2P_EREFUSED || status == P2P_ETIMEDOUT;
 }
 
-/* ZeroMQ drops unread messages with their connection, so the door stays open for a while. */
+/*
+ * Tell the guests that the inviter has failed, preserving the error message. The socket stays open for a while,
+ * because ZeroMQ discards unread messages when their connection closes.
+ */
 static void
 dismiss_guests(reception *self, p2p_status status)
 {

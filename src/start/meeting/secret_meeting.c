@@ -17,7 +17,7 @@
 #include <unistd.h>
 #include <zmq.h>
 
-/* One hash gives the secret key of the door and the secret of the ticket. */
+/* Derive the key pair of rank 0's meeting socket (`door`) and the ticket from a hash of the shared secret. */
 static void
 derive(const char *secret, p2p_identity *door, p2pi_ticket *ticket)
 {
@@ -32,7 +32,10 @@ derive(const char *secret, p2p_identity *door, p2pi_ticket *ticket)
     sodium_memzero(bytes, sizeof bytes);
 }
 
-/* A rank may have failed since its first answer, so all ranks answer again when the last one has arrived. */
+/*
+ * At rank 0, offer the note (a text for all ranks) and finish once every rank has acknowledged it twice. A rank may
+ * have failed since its first answer, so all ranks answer again when the last one has arrived.
+ */
 static p2p_status
 give_note(void *user, p2pi_guest_list *list, bool *is_done)
 {

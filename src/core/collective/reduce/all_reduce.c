@@ -135,7 +135,7 @@ has_summand(const reduction *self, size_t member)
     return g->member[member].heard && is_usable(self, self->transfer->message[member].len);
 }
 
-/* Reals are checked before they are summed, so that their sender is known. */
+/* Validate a neighbour's segment. Non-finite values are caught before summing, while their sender is still known. */
 static p2p_status
 accept_segment(p2pi_transfer *transfer, size_t member, p2pi_message message)
 {

@@ -60,8 +60,8 @@ sends_whole(const p2pi_group *g, const p2pi_stage *phase, size_t t, uint32_t nod
 }
 
 /*
- * Integers in a buffer have space for the sum of all nodes. In a message, they have space for the nodes summed so
- * far.
+ * Returns the segment that `node` sends in hop t, which may be empty. Integer fields in the buffer are wide enough
+ * for the sum over all nodes, but a message narrows them to fit the nodes summed so far.
  */
 p2pi_segment
 p2pi_segment_sent(const p2pi_group *g, p2p_dtype type, const p2pi_stage *phase, size_t t, uint32_t node)

@@ -48,7 +48,10 @@ open_layer(p2p_collective *c, const char *spec, unsigned traits, size_t stream, 
     return P2P_OK;
 }
 
-/* Uncompressed layers are one message, unless they share the power of a channel. */
+/*
+ * Open an all-reduce per layer if requested. Uncompressed layers are merged into one, unless a radio channel has to
+ * divide its power among them.
+ */
 static p2p_status
 summed_open(p2p_collective *c, const p2p_collective_config *config)
 {

@@ -88,7 +88,7 @@ connect_by_name(const p2pi_dial *self, p2pi_resolver *resolver, p2pi_stream *str
     return p2p_fail(st, "%s", why);
 }
 
-/* TCP doubles the pause between its attempts to connect, so a long attempt would miss the end of a partition. */
+/* Attempts are kept short, because TCP's exponential back-off would be slow to notice that a partition has healed. */
 static p2p_status
 connect_directly(const p2pi_dial *self, p2pi_resolver *resolver, p2pi_stream *stream)
 {

@@ -19,7 +19,10 @@ big_endian(const uint8_t *bytes, size_t len)
     return value;
 }
 
-/* Call this after each byte of the head of a frame: its flags, its length, the name of its command and its nonce. */
+/*
+ * Validate a frame's flags, length, command name and nonce. It is called after each byte, and returns true until they
+ * are complete. After the handshake the nonces count the frames, so a gap reveals a deleted one.
+ */
 static bool
 check_head(p2pi_frame_order *self)
 {

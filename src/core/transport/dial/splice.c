@@ -37,8 +37,8 @@ awaited(const direction *self)
 }
 
 /*
- * Forward as much of one buffer in this direction as is possible without blocking. A socket that is closed with
- * unread bytes loses its unsent ones. So the end is a shutdown, and reading goes on.
+ * Forward up to one buffer without blocking. The end of the stream is passed on with shutdown rather than close,
+ * because closing a socket with unread input would discard its unsent output.
  */
 static void
 advance(direction *self)
@@ -64,7 +64,10 @@ advance(direction *self)
     }
 }
 
-/* Deliveries of an earlier connection can only lower the backlog. Bytes in the kernel do not count. */
+/*
+ * Returns true if the forwarded but undelivered bytes, excluding those still in the kernel, exceed the limit. The
+ * count of deliveries may include some from an earlier connection, but that cannot cause a false alarm.
+ */
 static bool
 overflows(direction *self, p2pi_inflow *inflow)
 {

@@ -59,7 +59,7 @@ connect_to(p2pi_stream *self, const struct addrinfo *address, double deadline)
     return error == 0 ? P2P_OK : fail_with(error);
 }
 
-/* The resolver has timeouts of its own, so its time does not count. Returns 0, or an error of getaddrinfo. */
+/* Returns 0 or a getaddrinfo error. The deadline is extended by the wait, since the resolver has its own timeouts. */
 static int
 await_addresses(p2pi_stream *self, p2pi_lookup *lookup, const struct addrinfo **addresses)
 {
@@ -102,7 +102,7 @@ connect_to_number(p2pi_stream *self, const p2pi_address *to)
     return st;
 }
 
-/* An address that does not answer gets half of the remaining time, if there is another one. */
+/* Try the host's addresses in turn, allowing each but the last half of the remaining time. */
 static p2p_status
 connect_to_name(p2pi_stream *self, const p2pi_address *to)
 {

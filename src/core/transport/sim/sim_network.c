@@ -25,7 +25,7 @@ typedef struct {
     uint8_t bytes[];
 } sim_packet;
 
-/* The bytes of the packet of a PIECE event. The event repeats until the last piece but one has arrived. */
+/* The payload of a PIECE event, which reports the progress of a long message until only its last piece remains. */
 typedef struct {
     double seconds; /* for a byte */
     size_t received, len;
@@ -41,7 +41,7 @@ typedef struct {
     double free_at, short_free_at; /* end of the last transmission, and of the last short one */
 } line_queue;
 
-/* To a neighbour. */
+/* The outgoing connection to one neighbour. */
 typedef struct {
     double free_at;      /* end of the last transmission at the bandwidth of the connection */
     double done_at;      /* end of the last transmission, including the uplink and downlink */
@@ -226,6 +226,10 @@ is_cut(const p2pi_sim *self, uint32_t from, uint32_t to)
     return links->cut_for == 0 || (links->cut_every > 0 ? fmod(since, links->cut_every) : since) < links->cut_for;
 }
 
+/*
+ * Returns the time at which a message has crossed an uplink or downlink. `len` is its length, and `bytes` includes
+ * the framing. A short message uses up bandwidth too, but queues only behind other short ones.
+ */
 static double
 pass_line(line_queue *line, double start, size_t len, size_t bytes, double rate)
 {
@@ -240,9 +244,7 @@ p2pi_sim_sick_node(const p2pi_sim *self)
     return self->links.sick_root ? 0 : (uint32_t)self->nodes - 1;
 }
 
-/*
- * The numbers of TCP in Linux: bytes of a segment, segments in flight, and the least and longest timeout in seconds.
- */
+/* Linux TCP parameters: the segment size, the segments in flight, and the retransmission timeouts in seconds. */
 enum { SEGMENT_BYTES = 1448, WINDOW = 10 };
 static const double TIMEOUT_MIN = 0.2, TIMEOUT_MAX = 120;
 
@@ -261,7 +263,7 @@ delay_of_segment(p2pi_sim *self, double loss, double round_trip)
     return delay;
 }
 
-/* TCP loses no message, but sends its lost segments again. Each window waits for its slowest segment. */
+/* Returns the delay that TCP retransmissions add to a message. Each window waits for its slowest segment. */
 static double
 delay_by_losses(p2pi_sim *self, uint32_t from, uint32_t to, size_t bytes)
 {

@@ -14,7 +14,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-enum { OVERFLOWS = 16 }; /* that wait for the node. Fewer suffice for a quarantine */
+enum { OVERFLOWS = 16 }; /* queued overflow reports; a quarantine needs fewer */
 
 /*
  * One descriptor. ZeroMQ can reuse it at any time, and deliver the frames of a connection before that is watched. So
@@ -144,8 +144,8 @@ p2pi_backlogs_is_latest(p2pi_backlogs *self, int fd)
 }
 
 /*
- * Update a connection's backlog from the kernel's byte counters. The counts belong to the connection only if it still
- * has the descriptor afterwards. It cannot save up a credit.
+ * Update a connection's backlog from the kernel's byte counters, unless its descriptor has been reused meanwhile.
+ * Credit beyond the received bytes is discarded, so that it cannot hide a later backlog.
  */
 static void
 measure(watched_descriptor *d)
@@ -179,7 +179,7 @@ end_connection(p2pi_backlogs *self, watched_descriptor *d)
     d->backlog = 0;
 }
 
-/* Returns the fullest of the connections that share a limit, or NULL if they keep it. */
+/* If the connections that share a limit exceed it, return the one with the largest backlog, and otherwise NULL. */
 static watched_descriptor *
 find_excess(p2pi_backlogs *self)
 {

@@ -61,7 +61,7 @@ add_buffer(p2pi_zmq_memory *self, size_t len)
     return self->buffers = b;
 }
 
-/* Before the list grows, it frees idle buffers that are too long. */
+/* Free the idle buffers that are over 8 times longer than needed, before a new one is added. */
 static void
 remove_longer(p2pi_zmq_memory *self, size_t len)
 {

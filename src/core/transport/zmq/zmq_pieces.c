@@ -163,7 +163,10 @@ p2pi_zmq_assembly_add(p2pi_zmq_assembly *self, const p2pi_packet *piece)
     return true;
 }
 
-/* Commands of ZeroMQ also raise the count, so the length of the message limits its advances. */
+/*
+ * Returns true if the kernel has received at least another TCP segment since the last advance. ZeroMQ commands raise
+ * its byte count too, so the number of advances is limited by the length of the message.
+ */
 bool
 p2pi_zmq_assembly_advances(p2pi_zmq_assembly *self, int fd)
 {

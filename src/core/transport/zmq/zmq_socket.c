@@ -163,9 +163,9 @@ in_pieces(size_t messages, size_t longest)
 }
 
 /*
- * Keepalive does not run while bytes are unacknowledged, and TCP repeats them for 15 minutes. Only a new connection
- * resolves the name again, and finds a neighbour that has another address. Heartbeats would wait behind long
- * messages.
+ * Size the queues for hops of `burst` messages of up to `longest` bytes, and limit TCP's retransmission time. TCP
+ * would otherwise retry for 15 minutes, with keepalive suspended, although only a new connection can find a neighbour
+ * whose address has changed. Heartbeats are no alternative, as they would queue behind long messages.
  */
 bool
 p2pi_zmq_limit(void *socket, size_t burst, size_t longest, double timeout)
@@ -264,8 +264,8 @@ try_send(void *socket, zmq_msg_t *message, int flags)
 }
 
 /*
- * Send a frame without waiting, and close it in any case. A socket may consider its queue full by old information. A
- * query of its events updates that information.
+ * Send a frame without waiting, and close it in any case. A socket may wrongly report a full queue from stale state,
+ * so the send is retried after querying its events, which refreshes that state.
  */
 bool
 p2pi_zmq_send(void *socket, zmq_msg_t *message, int flags)
