@@ -37,6 +37,7 @@ def double_well():
 
 
 def non_iid():
+    """Return three terms h (x - c)^2 / 2. Their mean plus 0.1 |x| is least where (11 x - 90) / 3 + 0.1 = 0."""
     terms = (1, 0), (1, 0), (9, 10)
     return [(lambda x, h=h, c=c: h * (x[0] - c) ** 2 / 2, lambda x, h=h, c=c: h * (x - c)) for h, c in terms]
 
@@ -122,6 +123,9 @@ def test_the_error_is_the_same(make, keywords, error):
 
 
 def test_a_lower_penalty_does_not_excuse_a_higher_objective():
+    """The objective at x0 is the mean loss 27.274 plus the penalty 0.815. The value 54.03 is the observed objective
+    after dgd, whose constant step size biases the result towards the two nodes with their minimum at 0.
+    """
     with pytest.warns(p2popt.ToleranceWarning):
         result = in_python(non_iid(), **BIASED)
     assert not result.success and result.verdict.no_better

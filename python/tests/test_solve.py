@@ -81,6 +81,7 @@ def test_a_run_and_a_comparison_start_from_an_array():
 
 
 def test_sparse_rows_may_be_unsorted_and_repeated():
+    """Each row lists its columns twice with half the values, which add up to X. Column 6 is out of range."""
     sparse = pytest.importorskip("scipy.sparse")
     twice = sparse.csr_matrix(np.hstack([X, X]) / 2)
     rows = sparse.csr_matrix((twice.data, twice.indices % 6, twice.indptr), X.shape)

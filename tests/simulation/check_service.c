@@ -614,6 +614,10 @@ forge_model(size_t receivers, double size)
             p2pi_service_publish(machine_of(rank), (p2p_view){ x, FEATURES, P2P_F64 }, &sites.sites[rank].verdict));
 }
 
+/*
+ * Both sites restart from a saved model so large that the error bound overflows. They must still reach the optimum,
+ * rather than accept that model as converged.
+ */
 START_TEST(a_model_whose_bound_overflows_is_not_good)
 {
     found(2, with_seats);
@@ -623,7 +627,11 @@ START_TEST(a_model_whose_bound_overflows_is_not_good)
 }
 END_TEST
 
-/* In the second case, a power cut follows the removal at once. */
+/*
+ * Sites 0 and 1 have saved a huge model, as if site 2 had forged it. Any removal invalidates the saved model, so
+ * once site 2 is removed they must start from x_0 and reach the optimum. In the second case, a power cut follows the
+ * removal at once, and they must not use the model in their state files either.
+ */
 START_TEST(a_forged_model_ends_with_its_sender)
 {
     found(3, with_seats);

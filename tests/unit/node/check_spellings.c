@@ -112,6 +112,11 @@ START_TEST(another_spelling_within_a_method_gives_the_same_run)
 }
 END_TEST
 
+/*
+ * With max-byzantine, the default method is byz-ef21 on a complete graph and robust-choco on others, so "complete:"
+ * must be recognised as "complete". p2p_swarm_get returns the text as given, and p2p_swarm_spec its parsed form, or
+ * NULL for a setting that is not a spec, such as granularity.
+ */
 START_TEST(another_spelling_keeps_the_defaults_of_other_keys)
 {
     p2p_swarm *s = swarm_of(4, KEYS("max-byzantine=1", "topology=complete:"));

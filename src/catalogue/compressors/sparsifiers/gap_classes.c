@@ -1,4 +1,8 @@
-/* The widths are found by dynamic programming over the histogram of gap lengths. */
+/*
+ * Encodes increasing indices by their gaps. Each gap is written as the number of the narrowest class that can hold
+ * it, followed by its value in the bit width of that class. The widths are found by dynamic programming over the
+ * histogram of gap lengths.
+ */
 #include "catalogue/compressors/sparsifiers/gap_classes.h"
 
 #include "core/compress/coding/bits.h"

@@ -128,6 +128,7 @@ own_values(const p2pi_codec *c, size_t at, p2p_vec v)
         p2p_vec_copy(v, p2pi_subview((p2p_view){ p->value, p->most, v.type }, at, v.dim));
 }
 
+/* If the sparsifier p->s has selected only some entries, p->index gives their positions in y. */
 void
 p2pi_pipeline_add(const p2pi_pipeline_work *p, p2p_vec y, size_t at, double a, p2p_vec v)
 {

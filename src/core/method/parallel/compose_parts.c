@@ -42,6 +42,10 @@ p2pi_is_biased(p2p_context *m, const char *spec, bool *biased)
     return P2P_OK;
 }
 
+/*
+ * Rejects a biased compressor C in the option `key`. The spec is first stripped, in place, of the parentheses that
+ * may enclose an option value. omega bounds the variance: E |C(x) - x|^2 <= omega |x|^2.
+ */
 p2p_status
 p2pi_need_unbiased(p2p_context *m, const char *key, p2p_text *spec, double *omega)
 {

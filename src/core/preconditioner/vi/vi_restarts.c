@@ -60,6 +60,7 @@ enum { TAIL_ROUNDINGS = 8 * MOVE_ROUNDINGS };
 /* After the projection, a smaller entry counts as 0. */
 static const double UNUSED_BELOW = 1e-100;
 
+/* The square of a larger entry overflows, so rescale() stops increasing an entry's scale at this magnitude. */
 double
 p2pi_huge_entry(p2p_dtype type)
 {
