@@ -18,7 +18,7 @@ static const double REACH_MAX = 1e30;
 
 /* ---- constants, chosen empirically */
 
-/* The slope persists while it keeps this share of its first value. */
+/* The slope persists while it keeps this share of its largest value before the ray became possible. */
 static const double SLOPE_SHARE = 0.5;
 /* A ray is possible once |d / t| has grown by this factor, and likely once the largest entry has grown by the next. */
 static const double POSSIBLE_GROWTH = 64, LIKELY_GROWTH = 1e6;
@@ -66,8 +66,8 @@ measure_displacement(const p2pi_measurement *m, const p2pi_precond *next, p2p_vi
 
 /*
  * The scaled curvatures are about 1, so the rounding errors of x change the slope by about precision |d / t|. Nearly
- * collinear variables can have a minimum close to that limit, so only a very long move may end before it.
- * Test: test_flat_directions_cause_a_warning.
+ * collinear variables can have a minimum close to that limit, so the run continues until it is reached.
+ * Tests: test_flat_directions_cause_a_warning, test_a_fit_with_a_large_offset_does_not_appear_unbounded.
  */
 void
 p2pi_descent_ray_follow(p2pi_descent_ray *self, const p2pi_measurement *m, const p2pi_precond *next, p2p_view start)
@@ -82,11 +82,13 @@ p2pi_descent_ray_follow(p2pi_descent_ray *self, const p2pi_measurement *m, const
     }
     const double growth = now.length / self->first.length;
 
+    if (growth < POSSIBLE_GROWTH) /* entries that have converged dominate d at first, and dilute the slope */
+        self->first.slope = fmax(self->first.slope, now.slope);
     if (growth < POSSIBLE_GROWTH || now.reach < REACH_MIN)
         return;
     const bool is_far = now.reach >= LIKELY_GROWTH * self->first.reach;
     const bool nears_rounding = self->first.slope <= ROUNDING_MARGIN * rounding;
-    const bool is_hidden = self->first.slope <= rounding || (nears_rounding && growth >= LIKELY_GROWTH);
+    const bool is_hidden = self->first.slope <= rounding;
 
     if (is_hidden || (is_far && now.reach >= REACH_MAX))
         self->evidence = P2PI_RAY_IS_SHOWN;

@@ -30,7 +30,7 @@ typedef struct {
 
 /** State at the root, zero-initialised and free of pointers. */
 typedef struct {
-    p2pi_ray_point first; /* the check since which the slope has persisted; zeros: there is none */
+    p2pi_ray_point first; /* the check since which the slope has persisted, with its early peak; zeros: none */
     double probed_slope;  /* the residual at which a stationarity test first found no minimum on its line; 0: none */
     uint64_t evidence;    /* a p2pi_ray_evidence */
 } p2pi_descent_ray;
