@@ -46,6 +46,10 @@ SAMPLE += [600079, 612791, 613659, 646643, 800027, 800251, 800531]
 SAMPLE += [700029, 700241, 700499, 700505, 700683, 800783, 800943]
 # An unfinished attempt follows the ray of an unbounded problem.
 SAMPLE += [700397]
+# An offset puts the minimum so far away that the way there looks like a ray.
+SAMPLE += [900196, 900448]
+# With a truncated Jacobian, rejected Newton steps alternate with steps that still gain digits.
+SAMPLE += [1900043]
 # The name, the loss and its slope, as functions of the scores and the labels.
 LOSSES = [
     ("least-squares", lambda s, y: (s - y) ** 2 / 2, lambda s, y: s - y),

@@ -502,18 +502,21 @@ remaining_distance(const p2pi_josephy_newton *self, double step, double residual
 }
 
 /*
- * Restart the count towards PATIENCE if the residual has halved, or x has descended clearly farther. Once the
- * residual has vanished, only a drift is a descent, because noise moves x too.
+ * Forget the idle steps if the residual has halved, or a minimisation has descended clearly farther. Once the
+ * residual has vanished, only a drift is a descent, because noise moves x too. A minimisation also restarts its count
+ * towards PATIENCE. Test: seed 1900043 of tests/campaigns/transformed_problems.py.
  */
 static void
 mark_progress(p2pi_josephy_newton *self)
 {
     const double travelled = distance(self, self->x, self->first);
-    const bool descends = self->residual > p2pi_josephy_newton_rounding(self) || self->is_drifting;
+    const bool descends =
+        is_minimisation(self) && (self->residual > p2pi_josephy_newton_rounding(self) || self->is_drifting);
 
     if (self->residual > self->mark.residual / 2 && !(descends && travelled > FARTHER * self->mark.distance))
         return;
-    self->mark.step = self->steps;
+    if (is_minimisation(self))
+        self->mark.step = self->steps;
     self->mark.residual = fmin(self->mark.residual, self->residual);
     self->mark.distance = fmax(self->mark.distance, travelled);
     self->idle_steps = 0;
@@ -550,8 +553,7 @@ judge_trial(p2pi_josephy_newton *self)
     self->damping = fmax(self->damping, p2pi_josephy_newton_least_damping(self));
     self->error = relative_error(self, self->y, now, remaining_distance(self, step, now, was_idle));
     accept_as_base(self);
-    if (is_minimisation(self))
-        mark_progress(self);
+    mark_progress(self);
     return miss > STALE * before + 2 * self->subproblem->residual && now > p2pi_josephy_newton_rounding(self);
 }
 

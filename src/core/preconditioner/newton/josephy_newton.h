@@ -61,7 +61,7 @@ typedef struct p2pi_josephy_newton {
     struct {
         unsigned step;
         double residual, distance; /* the least one so far, and that from `first` */
-    } mark;                        /* a minimisation's latest worthwhile progress */
+    } mark;                        /* the latest worthwhile progress; only a minimisation sets `step` */
     double vectors[];
 } p2pi_josephy_newton;
 
