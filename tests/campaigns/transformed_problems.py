@@ -50,6 +50,8 @@ SAMPLE += [700397]
 SAMPLE += [900196, 900448]
 # With a truncated Jacobian, rejected Newton steps alternate with steps that still gain digits.
 SAMPLE += [1900043]
+# An offset must not widen the range within which entries are snapped to zero.
+SAMPLE += [950091]
 # The name, the loss and its slope, as functions of the scores and the labels.
 LOSSES = [
     ("least-squares", lambda s, y: (s - y) ** 2 / 2, lambda s, y: s - y),

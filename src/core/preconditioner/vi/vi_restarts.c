@@ -49,7 +49,7 @@ enum { MOVE_ROUNDINGS = 16 };
 enum { ENTRY_ROUNDINGS = 64 };
 /* For the verdict, an entry within this many RMS displacements of 0 or a bound is snapped to it. */
 enum { SNAP = 10 };
-/* Cap on the snapping distance, as a fraction of the length of `largest`. */
+/* Cap on the snapping distance, as a fraction of the length of `largest` without its offset. */
 static const double SNAP_SHARE_MAX = 1e-3;
 /* That distance is at least this many rounding errors of x. */
 enum { SNAP_ROUNDINGS_MIN = 2 };
@@ -451,6 +451,22 @@ snapping_noise(const p2pi_vi_restarts *self, p2p_view start, p2p_dtype type)
 }
 
 /*
+ * Returns the size of `largest` without the offset that it shares with x_0.
+ * Test: seed 950091 of tests/campaigns/transformed_problems.py.
+ */
+static double
+largest_span(const p2pi_vi_restarts *self, p2p_view start)
+{
+    for (size_t k = 0; k < self->precond->dim; k++) {
+        const double x_0 = start.dim > 0 ? p2p_vec_get(start, k) : 0;
+        const double travelled = fmax(self->largest[k] - fabs(x_0), fabs(self->precond->origin[k] - x_0));
+
+        self->probes.y[k] = fmin(self->largest[k], travelled);
+    }
+    return scaled_rms(self, self->probes.y);
+}
+
+/*
  * An entry that converges to 0 or to a bound never reaches it, so its relative error stays large unless it is snapped
  * there. A wrong guess merely fails the convergence check. However, F may be undefined at 0, and the run may return
  * this point, so the long moves of the first cycles must not snap large entries: the distance is capped at a small
@@ -464,7 +480,7 @@ p2pi_vi_restarts_snap(const p2pi_vi_restarts *self, p2p_view start, p2p_vec out)
     const p2pi_row_norm_probes *p = &self->probes;
     const double *c = self->precond->origin;
     const double noise = snapping_noise(self, start, out.type);
-    const double near = noise + fmin(SNAP * self->move, SNAP_SHARE_MAX * scaled_rms(self, self->largest));
+    const double near = noise + fmin(SNAP * self->move, SNAP_SHARE_MAX * largest_span(self, start));
 
     for (size_t k = 0; k < out.dim; k++) {
         const p2pi_limits limits = p2pi_limits_of(p->problem, k);
