@@ -52,7 +52,7 @@ touch "$work/tree/configure.ac" "$work/tree/source.c"
 cat >"$work/tree/configure" <<'SH'
 #!/bin/sh
 if [ -e "$work/has-check" ]; then result='ok   a 1 s 1 tests'; else result='FAIL a 1 s 1 tests, 1 failed'; fi
-mkdir -p src tests/unit
+mkdir -p src tests/unit tests/python
 echo "$*" >options
 cat >Makefile <<MAKE
 all test-programs: libinternal.la
