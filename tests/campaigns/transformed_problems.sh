@@ -9,6 +9,7 @@ if grep -q __asan_init "$BUILDDIR/.libs/libp2popt.so"; then
     echo "1..0 # SKIP Python cannot load a library with sanitizers"
     exit 0
 fi
+. "$SRCDIR/tests/lib/fixed_kernels.sh"
 export P2POPT_LIBRARY="$BUILDDIR/.libs/libp2popt.so" PYTHONPATH="$SRCDIR/python:$BUILDDIR/python"
 export PYTHONDONTWRITEBYTECODE=1 OPENBLAS_NUM_THREADS=1
 # shellcheck disable=SC2086 # It is a list.

@@ -10,6 +10,7 @@ if grep -q __asan_init "$BUILDDIR/.libs/libp2popt.so"; then
     echo "1..0 # SKIP Python cannot load a library with sanitizers"
     exit 0
 fi
+. "$SRCDIR/tests/lib/fixed_kernels.sh"
 export P2POPT_LIBRARY="$BUILDDIR/.libs/libp2popt.so" PYTHONPATH="$SRCDIR/python:$BUILDDIR/python:$SRCDIR/tests:$SRCDIR/tests/lib"
 export PYTHONDONTWRITEBYTECODE=1 OPENBLAS_NUM_THREADS=1 OMP_NUM_THREADS=1
 cd "$SRCDIR/python/tests" && exec "$PYTHON" -m pytest -q -p no:cacheprovider -p pytest_tap --tap-fd=3 --suite=quick "$@" 3>&1 >&2
