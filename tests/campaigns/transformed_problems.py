@@ -43,7 +43,7 @@ SAMPLE += [600191, 600289, 600345, 600478, 600653, 700659, 700917, 800433]
 # Only the valley test finds the force along such a direction.
 SAMPLE += [600079, 612791, 613659, 646643, 800027, 800251, 800531]
 # An offset dwarfs the scale of the nonlinearity, or that of the small entries.
-SAMPLE += [700029, 700241, 700499, 700505, 700683, 800783, 800943]
+SAMPLE += [700029, 700241, 700499, 700505, 700683, 800943, 1910037]
 # An unfinished attempt follows the ray of an unbounded problem.
 SAMPLE += [700397]
 # An offset puts the minimum so far away that the way there looks like a ray.
