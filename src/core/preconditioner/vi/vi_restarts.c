@@ -151,8 +151,8 @@ rounding_at(const p2pi_vi_restarts *self, p2p_view x, p2p_dtype type)
 }
 
 /* Returns rms(m) and leaves m = (x - c) / t in the scratch vector y. Before the first cycle, m is 0. */
-static double
-scaled_displacement(const p2pi_vi_restarts *self, p2p_view x)
+double
+p2pi_vi_restarts_distance(const p2pi_vi_restarts *self, p2p_view x)
 {
     for (size_t k = 0; k < x.dim; k++)
         self->probes.y[k] = p2pi_precond_exists(self->precond) ? p2p_vec_get(x, k) - self->precond->origin[k] : 0;
@@ -259,7 +259,7 @@ equalise_coupled_entries(const p2p_problem *problem, double *v)
 }
 
 /*
- * Like scaled_displacement, but every entry is treated as having moved by a few rounding errors. Otherwise the scale
+ * Like p2pi_vi_restarts_distance, but every entry is treated as having moved by a few rounding errors. Otherwise the scale
  * of an entry that rounding has frozen would shrink for ever, and x would lose accuracy.
  * Test: test_a_service_keeps_its_digits_and_follows_a_change.
  */
@@ -268,7 +268,7 @@ move_with_rounding(const p2pi_vi_restarts *self, p2p_view x)
 {
     double *m = self->probes.y;
 
-    if (scaled_displacement(self, x) == 0)
+    if (p2pi_vi_restarts_distance(self, x) == 0)
         return 0;
     for (size_t k = 0; k < x.dim; k++)
         m[k] = hypot(m[k], ENTRY_ROUNDINGS * p2p_dtype_epsilon(x.type) * free_entry(self, x, k) / scale_at(self, k));
@@ -423,11 +423,11 @@ p2pi_vi_restarts_renew(p2pi_vi_restarts *self, p2p_view x, p2p_view f, p2p_vec w
     else if (self->s->passes > 0) {
         self->s->passes--;
         rescale(self, x, 1);
-    } else if (scaled_displacement(self, x) > 0)
+    } else if (p2pi_vi_restarts_distance(self, x) > 0)
         rescale(self, x, PULL);
     if (self->s->passes == 0)
         precond->head->probe_doublings = 0;
-    self->move = scaled_displacement(self, x);
+    self->move = p2pi_vi_restarts_distance(self, x);
     p2p_vec_convert(vec(x.dim, precond->origin), x);
     p2p_vec_convert(vec(x.dim, precond->gradient), f);
     return P2P_OK;
@@ -447,8 +447,8 @@ snapping_noise(const p2pi_vi_restarts *self, p2p_view start, p2p_dtype type)
 
     if (start.dim == 0)
         return usual;
-    return p2pi_clip(SNAP_SHARE_MAX * scaled_displacement(self, start), usual * SNAP_ROUNDINGS_MIN / MOVE_ROUNDINGS,
-                     usual);
+    return p2pi_clip(SNAP_SHARE_MAX * p2pi_vi_restarts_distance(self, start),
+                     usual * SNAP_ROUNDINGS_MIN / MOVE_ROUNDINGS, usual);
 }
 
 /*

@@ -58,6 +58,8 @@ p2pi_vi_restarts *p2pi_vi_restarts_new(p2p_problem *problem, const p2pi_precond 
 void p2pi_vi_restarts_note(const p2pi_vi_restarts *self, p2p_view x);
 /** Replace the last iterate x by the cycle's average if that has the smaller residual. Also sets `has_stopped`. */
 void p2pi_vi_restarts_choose(const p2pi_vi_restarts *self, p2p_vec x);
+/** Returns the distance of x from the origin c of the current cycle, as the typical size of (x - c) / t. */
+double p2pi_vi_restarts_distance(const p2pi_vi_restarts *self, p2p_view x);
 /** Returns the typical size of x / t, or of a step if x is at its bounds or at 0. */
 double p2pi_vi_restarts_size(const p2pi_vi_restarts *self, p2p_view x);
 /** Give each entry of x at or near 0 the `reach` at which rounding errors cause a backward error of `goal`. */
