@@ -213,6 +213,25 @@ def test_an_unbounded_problem_is_diagnosed(gradients, dim, settings, growing):
     assert set(result.verdict.growing) <= set(growing) and len(result.verdict.growing) == min(len(growing), 8)
 
 
+@pytest.mark.parametrize("seed", [46, 82, 106])
+def test_a_move_beyond_the_rounding_limit_does_not_hide_a_ray(seed):
+    """B has fewer rows than columns, so the linear term falls without bound along its null space. With these seeds,
+    one move goes so far along it that the gradient is only rounding noise, which must not count as stationary."""
+    random = np.random.default_rng(seed)
+    dim = int(random.choice([4, 12, 30]))
+    pull = random.normal(size=dim).astype(np.float32)
+    B = (random.normal(size=(dim - 1, dim)) * 10 ** random.uniform(-1, 1, dim)).astype(np.float32)
+    b = random.normal(size=dim).astype(np.float32)
+
+    def gradient(x):
+        product = B @ x.astype(np.float32)
+        return B.T @ (product + np.tanh(product)) - b
+
+    sites = [lambda x, sign=sign: gradient(x) + sign * pull for sign in (1, -1)]
+    result = p2popt.minimize(None, np.zeros(dim), jac=sites, dtype="f32", second_order="no", rounds=3000)
+    assert not result.success
+
+
 def test_a_run_that_ends_on_a_ray_names_it():
     result = p2popt.minimize(None, np.zeros(3), jac=linear_in(1), rounds=200)
     assert result.nit == 200 and "appears to be unbounded; x grows without bound in entry 1 " in result.message

@@ -74,9 +74,12 @@ p2pi_descent_ray_follow(p2pi_descent_ray *self, const p2pi_measurement *m, const
 {
     const p2pi_ray_point now = measure_displacement(m, next, start);
     const double rounding = m->sums->head.precision * now.length;
+    /* Without a Hessian, a probe can overshoot the limit. The slope there is noise, which refutes nothing. */
+    const bool has_overshot =
+        self->evidence == P2PI_RAY_IS_LIKELY && !next->head->has_matrix && self->first.slope <= rounding;
 
     self->evidence = P2PI_NO_RAY;
-    if (!(self->first.slope > 0 && now.slope >= SLOPE_SHARE * self->first.slope)) {
+    if (!has_overshot && !(self->first.slope > 0 && now.slope >= SLOPE_SHARE * self->first.slope)) {
         self->first = now.slope > ROUNDING_MARGIN * rounding ? now : (p2pi_ray_point){ 0 };
         return;
     }
