@@ -172,7 +172,10 @@ START_TEST(wrong_calls_are_refused)
 }
 END_TEST
 
-/* A server's rule gives the same result whether row 0 is its own or a received vector. nna needs an own vector. */
+/*
+ * An aggregator for a parameter server gives the same result whether row 0 is the local vector or a received one.
+ * In contrast, nna fails without a local vector.
+ */
 START_TEST(a_hub_rule_needs_no_own_vector)
 {
     cloud c = cloud_new(9, 5, P2P_F64, 1);

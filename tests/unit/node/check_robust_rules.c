@@ -129,7 +129,7 @@ START_TEST(each_restored_edge_renews_the_wait_for_vectors)
 }
 END_TEST
 
-/* Two neighbours have left on purpose, which is no error however long it lasts. The failure of the third is one. */
+/* The node continues after two neighbours have left voluntarily, but reports an error when the third fails. */
 START_TEST(a_node_may_finish_after_its_neighbours_have_left)
 {
     p2pi_shortage shortage;
