@@ -1073,6 +1073,41 @@ START_TEST(a_busy_node_behind_nat_gets_the_last_messages)
 }
 END_TEST
 
+/*
+ * A node tells a neighbour of its removal, and revokes its key straight afterwards. The neighbour keeps sending until
+ * it knows. 0: both accept connections. 1: the removed node is behind NAT. 2: the other one is.
+ */
+START_TEST(a_removed_member_gets_the_last_messages_and_is_no_longer_heard)
+{
+    enum { MESSAGES = 20 };
+    party *removed = _i == 1 ? &a : &b, *remaining = _i == 1 ? &b : &a;
+    const p2pi_zmq_member member = { .rank = remaining == &a ? RANK_A : RANK_B,
+                                     .public_key = remaining->identity.public_key };
+
+    if (_i == 0)
+        open_both(ENCRYPTED);
+    else
+        open_with_a_behind_nat();
+    wait_for(a.up);
+    ck_assert(send_text(&a, "hello", 100));
+    wait_for(b.up && b.got == 1);
+    b.got = 0;
+
+    ck_assert(send_text(removed, "too late", 100));
+    for (int i = 0; i < MESSAGES; i++)
+        ck_assert(send_text(remaining, "you are removed", 100));
+    ck_ok(p2pi_zmq_admit(remaining->link, 1, &member));
+    p2pi_zmq_attend(remaining->link);
+    ck_assert(!send_text(remaining, "secret", 100));
+    wait_for(removed->got == MESSAGES);
+
+    /* The connection ends although the removed node does not close it. */
+    wait_for(!send_text(removed, "still here", 100));
+    ck_assert_uint_eq(remaining->got, 0);
+    close_both();
+}
+END_TEST
+
 /* ---- backlogs. The ways from b to a: */
 
 enum { BEHIND_NAT, BY_ACCEPTED, BY_OUTGOING };
@@ -2438,6 +2473,7 @@ zmq_link_suite(void)
     tcase_add_loop_test(tc, the_connection_of_a_removed_member_is_closed, 0, 2);
     tcase_add_test(tc, a_node_behind_nat_receives_over_its_own_connection);
     tcase_add_test(tc, a_busy_node_behind_nat_gets_the_last_messages);
+    tcase_add_loop_test(tc, a_removed_member_gets_the_last_messages_and_is_no_longer_heard, 0, 3);
     tcase_add_test(tc, a_neighbour_is_not_lost_in_the_middle_of_its_last_message);
     tcase_add_loop_test(tc, a_long_message_in_one_frame_ends_its_connection, 0, 2);
     tcase_add_test(tc, a_failed_handshake_does_not_end_the_wait_for_the_last_messages);
