@@ -171,6 +171,25 @@ def test_a_failed_attempt_is_followed_by_probes(second_order, caplog):
     assert sum(np.array_equal(x, result.x) for x in points) == (2 if second_order == "auto" else 1)
 
 
+@pytest.mark.parametrize("tolerance", [1e-3, 1e-4, 1e-5])
+def test_a_loose_tolerance_does_not_delay_the_attempt(tolerance):
+    """The gradient of a long chain of springs soon becomes small, while its slowest mode has hardly moved.
+
+    A Newton attempt solves this quadratic exactly, so asking for less accuracy must not take much longer.
+    """
+    dim = 400
+    best = np.sin(np.linspace(0, 3, dim)) + np.random.default_rng(0).normal(size=dim)
+
+    def force(x):
+        return -np.diff(np.diff(x - best, prepend=0), append=0)
+
+    gradients = [lambda x: force(x) + 1, lambda x: force(x) - 1]
+    default = p2popt.minimize(None, np.zeros(dim), jac=gradients)
+    loose = p2popt.minimize(None, np.zeros(dim), jac=gradients, tol=tolerance)
+    assert loose.success and np.abs(loose.x - best).max() < tolerance
+    assert loose.nit < 1.5 * default.nit
+
+
 # ---- unbounded problems
 
 
