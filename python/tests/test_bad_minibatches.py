@@ -53,6 +53,13 @@ def test_one_bad_minibatch_at_any_time(kind, factor, expected, rank, call, caplo
     assert "{} were skipped and {} clipped".format(*expected) in caplog.text
 
 
+@pytest.mark.parametrize("kind, factor", [("f32", 1e36), ("default", 1e100), ("default", 1e200)])
+def test_an_extreme_first_gradient_does_not_move_the_model_far(kind, factor):
+    """The first gradient cannot be clipped, and these exceed the largest size that a node can send."""
+    result = train([site(0), site(1, lambda call: factor if call == 0 else 1), site(2), site(3)], **KINDS[kind])
+    assert result.success and excess(result.x) < 0.05
+
+
 @pytest.mark.parametrize("factor, expected", [(np.nan, (1, 0)), (1e6, (0, 1))])
 def test_a_bad_minibatch_does_not_blind_the_final_check(factor, expected):
     """The run is stopped far too early. Only the final check evaluates one point five times."""
