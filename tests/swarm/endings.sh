@@ -19,6 +19,12 @@ reboots() {
 check "SIGTERM makes one site leave, and it resumes after its reboot" reboots TERM 143
 check "so does Ctrl-C" reboots INT 130
 
+leaves_while_waiting() {
+    local_swarm waiting && site 0 && wait_for 60 test -S control-0 && kill -TERM $pid0 && ends $pid0 60 &&
+        said 0.out "left before the end of the run" && ! grep -e "^Objective" -e "set the tolerance" 0.out
+}
+check "a site that leaves before the first round reports no objective" leaves_while_waiting
+
 printed_stop() {
     local_swarm printed 2>"$work/notes" || return 1
     all_sites || return 1

@@ -8,6 +8,7 @@
 #include "run/site_waits.h"
 
 #include <math.h>
+#include <p2popt/internal/node_details.h>
 #include <stdlib.h>
 
 bool
@@ -95,7 +96,10 @@ print_quality(const node_outcome *o, const p2p_verdict *verdict)
     else if (!isnan(r->value))
         summary_field("Objective", "%.3g on this node's data only", r->value);
     summary_print_bound(verdict, p2p_node_end(o->node));
-    if (!is_certified || swarm_has_seats(o->swarm))
+    /* The usual text recommends another tolerance, which would not help a node that has left. */
+    if (p2p_node_end(o->node) == P2P_END_LEFT && p2p_verdict_lacks_check(verdict))
+        summary_field("Verdict", "%s: this node left before the end of the run", p2p_outcome_name(verdict->outcome));
+    else if (!is_certified || swarm_has_seats(o->swarm))
         summary_print_verdict(verdict);
     summary_print_restart(verdict);
     if (p2p_report_has_scores(r))
