@@ -143,3 +143,17 @@ def test_minibatches_of_a_user_defined_problem_need_no_step_size(nodes, topology
     sites = [site(random.normal(size=(500, 3))) for _ in range(nodes)]
     result = p2popt.minimize(None, np.zeros(3), jac=sites, rounds=300, max_byzantine=1, topology=topology)
     assert result.x == pytest.approx(slopes, abs=0.2)
+
+
+@pytest.mark.parametrize("nodes, topology", [(4, "complete"), (9, "torus")])
+@pytest.mark.parametrize("dtype, huge", [("f64", 1e200), ("f32", 1e20)])
+def test_a_huge_finite_gradient_counts_as_one_fault(nodes, topology, dtype, huge):
+    centres = 1 + 0.1 * np.random.default_rng(0).normal(size=(nodes - 1, 3))
+    faulty, honest = [lambda x: np.full(3, huge)], [lambda x, c=c: x - c for c in centres]
+    settings = dict(max_byzantine=1, topology=topology, dtype=dtype, rounds=150)
+    with pytest.warns(RuntimeWarning):
+        result = p2popt.minimize(None, np.zeros(3), jac=faulty + honest, **settings)
+    assert result.success and result.verdict.excluded == (0,)
+    assert result.x == pytest.approx(centres.mean(0), abs=0.1)
+    with pytest.raises((p2popt.Diverged, p2popt.Timeout)):
+        p2popt.minimize(None, np.zeros(3), jac=2 * faulty + honest[1:], **settings)

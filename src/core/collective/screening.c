@@ -96,6 +96,8 @@ apply(p2pi_screening *self, const p2pi_state *vectors, size_t count, p2p_vec z)
     st = p2p_aggregator_apply(self->rule, self->vectors[0], count - 1, self->vectors + 1, self->weights, z);
     if (st == P2P_OK)
         p2pi_share_tally_add(self->tally, count, self->members, p2pi_aggregator_shares(self->rule));
+    if (st == P2P_EINVAL && p2pi_columns_unsound(self->vectors[0]) < z.dim)
+        return P2P_EDIVERGED; /* the message names the entry that is out of range */
     if (st != P2P_ENOTSUP)
         return st;
     p2p_vec_copy(z, p2p_view_of(p2pi_state_of(vectors, self->group->degree)));
