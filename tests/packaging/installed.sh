@@ -94,7 +94,7 @@ finds() {
     mkdir -p request && printf 'cmake_minimum_required(VERSION 3.19)\nproject(a NONE)\nfind_package(p2popt %s REQUIRED)\n' "$1" \
         >request/CMakeLists.txt && cmake -S request -B request/build -Dp2popt_DIR="$package"
 }
-compares_versions() { finds '' && finds 0...99 && ! finds 99 && ! finds '0...<0.1'; }
+compares_versions() { finds '' && finds 0.9 && finds 0...99 && ! finds 99 && ! finds '0...<0.1'; }
 needs cmake "find_package compares versions" compares_versions
 
 # The path of the prefix may itself contain the name of the project.

@@ -14,6 +14,7 @@ has conda/recipe.yaml "version: $version"
 has debian/changelog "p2popt ($version)"
 has CITATION.cff "version: $version"
 has NEWS "p2popt $version ($date)"
+has tests/abi/recorded/p2popt/version.h "P2P_VERSION \"$version\"" # make record-abi
 check "make record-release has recorded $version" test -d "$SRCDIR/tests/compatibility/releases/$version"
 
 # lintian rejects the packages otherwise, but only at the end of tools/setup release.
@@ -52,15 +53,22 @@ minor=${version%.*}
 runs_with_a_patch_release() {
     beside "$minor.99" && ends "$pid0" 60 && is "$status" 0 "node 0" && ends "$pid1" 60 && is "$status" 0 "node 1"
 }
+# refuses_a_minor_release MAJOR.MINOR
 refuses_a_minor_release() {
-    beside 0.99.0 || return 1
+    rm -f 0.log 1.log
+    beside "$1.0" || return 1
     for rank in 0 1; do
         wait_for 60 grep "release differs" $rank.log
-        said $rank.log "release differs" "node 0 has \"$minor\"" 'node 1 has "0.99"' || return 1
+        said $rank.log "release differs" "node 0 has \"$minor\"" "node 1 has \"$1\"" || return 1
     done
+    kill -9 "$pid0" "$pid1" 2>/dev/null
+    ends "$pid0" 60 && ends "$pid1" 60
 }
 if [ -e "$BUILDDIR/.libs/libp2popt.so" ]; then
     check "nodes of two patch releases form a swarm" runs_with_a_patch_release
-    check "nodes of two minor releases refuse each other, and name both" refuses_a_minor_release
+    # A comparison of prefixes or of decimal numbers would confuse 0.1 with 0.10.
+    for other in 0.1 0.9 0.99; do
+        check "nodes of $minor and $other refuse each other, and name both" refuses_a_minor_release $other
+    done
 fi
 plan

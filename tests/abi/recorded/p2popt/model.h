@@ -16,7 +16,8 @@ typedef enum {
     P2P_MODEL_LINEAR,
     P2P_MODEL_RELU,
     P2P_MODEL_TANH,
-    P2P_MODEL_RVFL
+    P2P_MODEL_RVFL,
+    P2P_MODEL_FACTORS
 } p2p_model_kind;
 typedef struct {
     size_t size;

@@ -24,6 +24,7 @@ typedef struct {
     size_t layer_count;
     p2p_progress_fn *on_progress;
     struct p2p_solve_details *details;
+    double convexity;
 } p2p_solve_config;
 P2P_API p2p_status p2p_solve(const p2p_solve_config *problem, const char *swarm_file, const char *key_file, double *x,
                              p2p_verdict *verdict);
