@@ -3,11 +3,13 @@
 # Compared where present: stdout, stderr (exact text), stdout.has, stderr.has (each line must occur), exit (default 0).
 # The output must not depend on the speed of the machine.
 # The cases that optimise take most of the time. They form the suite cli-runs, which gives the argument "runs".
+# CLI_CASES='run-advice-* tolerate-refusals' runs only the cases of the suite that match these patterns.
 export P2POPT_PROGRESS=never
 selected=${1:-others}
 set --
-for folder in "$SRCDIR"/tests/cli/cases/*/; do
-    case ${folder#"$SRCDIR"/tests/cli/cases/} in
+for name in $(cd "$SRCDIR/tests/cli/cases" && echo ${CLI_CASES:-*}); do
+    folder=$SRCDIR/tests/cli/cases/$name/
+    case $name in
     acold-* | auto-* | claim-* | compare-* | gof* | run-* | simulation-* | sweep-* | tolerate-* | tune-* | works-*) kind=runs ;;
     *) kind=others ;;
     esac
