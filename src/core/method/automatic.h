@@ -111,6 +111,9 @@ double p2pi_independent_senders(const p2p_compressor_constants *c, double sender
 double p2pi_averaging_probability(const p2p_setting *at);
 /** Size of a message as a fraction of the uncompressed vector. */
 double p2pi_payload_share(const p2p_setting *at, const p2p_compressor_constants *c);
+/** Returns the end of an error message that recommends scaled(spec) if that has one of the traits, and otherwise "". */
+const char *p2pi_scaling_advice(p2p_context *m, const char *spec, unsigned needs);
+
 /**
  * Get the constants of the swarm's compressor. P2P_ENOTSUP: it is lossy and has none of the traits, `wanted` in
  * words.

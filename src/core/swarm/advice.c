@@ -45,7 +45,8 @@ typedef struct {
 /*
  * Some methods would start but are poor suggestions: averaging methods ignore the problem, methods for variational
  * inequalities minimise slowly, and others accept an aggregator that cannot protect them. Inexact and
- * parameter-server methods may exchange only updates, which are zero in a consensus problem.
+ * parameter-server methods may exchange only updates, which are zero in a consensus problem. `second-order` is
+ * tested here because the configuration enforces it, not the engine that `accepts` builds.
  */
 static bool
 is_useful(const advice_search *self, const p2p_method *method)
@@ -64,7 +65,26 @@ is_useful(const advice_search *self, const p2p_method *method)
         return false;
     if ((self->swarm->values.aggregator.traits & P2P_SPEC_ROBUST) && !(method->traits & P2P_METHOD_ROBUST))
         return false;
+    if (self->swarm->values.is_first_order && (method->traits & P2P_METHOD_SKETCHES))
+        return false;
     return method != self->refused && p2pi_method_is_built_in(method);
+}
+
+/*
+ * The default graph depends on the method, so a user who follows the advice may get another one, such as a ring
+ * instead of a star. A suggestion must work on both. The present graph comes first, because it is already built.
+ */
+static bool
+try_graphs(const advice_search *self, p2p_swarm *copy)
+{
+    if (!self->accepts(self->user, &copy->values, self->swarm->layout))
+        return false;
+    for (size_t rank = 0; rank < self->swarm->count; rank++)
+        if (p2p_swarm_add(copy, p2p_swarm_endpoint(self->swarm, rank), NULL) != P2P_OK)
+            return false;
+    if (strcmp(copy->values.topology.s, self->swarm->values.topology.s) == 0)
+        return true;
+    return p2pi_swarm_layout(copy) == P2P_OK && self->accepts(self->user, &copy->values, copy->layout);
 }
 
 /* Add the method to the suggestions if a copy of the settings, with the current concession, is accepted with it. */
@@ -80,8 +100,7 @@ try_method(advice_search *self, const p2p_method *method)
         return;
     snprintf(spec.s, sizeof spec.s, "%s%s", method->entry.name, self->concession->options);
     if (p2p_swarm_set(copy, "method", spec.s) == P2P_OK &&
-        (compressor == NULL || p2p_swarm_set(copy, "compressor", compressor) == P2P_OK) &&
-        self->accepts(self->user, &copy->values))
+        (compressor == NULL || p2p_swarm_set(copy, "compressor", compressor) == P2P_OK) && try_graphs(self, copy))
         self->found[self->count++] = method;
     p2p_swarm_destroy(&copy);
 }

@@ -9,8 +9,8 @@
 
 #include <p2popt/method.h>
 
-/** Returns 1 if a node would start with these values. */
-typedef bool p2pi_accepts_fn(void *user, const p2pi_description *values);
+/** Returns true if a node would start with these values on this graph. */
+typedef bool p2pi_accepts_fn(void *user, const p2pi_description *values, const p2pi_layout *layout);
 
 /**
  * Append to the last error up to three catalogue methods that the node accepts in place of the rejected one.

@@ -192,7 +192,7 @@ static const p2p_option svrg_options[] = { P2PI_STEP,
 
 #define FEEDBACK                                                                                                     \
     .up = &p2pi_up_mean, .down = &p2pi_down_model, .memory = P2P_ERROR, .choose = choose,                            \
-    P2PI_NEEDS(P2P_ABSOLUTE | P2P_CONTRACTIVE, "contractive or of bounded absolute error; wrap it in scaled()")
+    P2PI_NEEDS(P2P_ABSOLUTE | P2P_CONTRACTIVE, "contractive or of bounded absolute error")
 
 static p2p_status
 ec_sgd_start(void *instance, p2p_context *m)

@@ -46,11 +46,14 @@ choose_downlink(p2pi_compose *self, p2p_context *m)
         return P2P_OK;
     P2P_TRY(p2p_constants(m, spec, 0, &c, NULL));
     self->omega_down = p2pi_omega(c);
-    if (self->row.down == &p2pi_down_model)
+    const bool has_mode = self->row.down == &p2pi_down_model; /* the remedy is then the other down-mode */
+
+    if (has_mode)
         apply_down_mode(self);
     if (self->row.needs == 0 || (c->traits & (self->row.needs | P2P_LOSSLESS)))
         return P2P_OK;
-    return p2p_fail(P2P_ENOTSUP, "method \"%s\": down=%s is not %s", m->setting->method, spec, self->row.wanted);
+    return p2p_fail(P2P_ENOTSUP, "method \"%s\": down=%s is not %s%s", m->setting->method, spec, self->row.wanted,
+                    has_mode ? "" : p2pi_scaling_advice(m, spec, self->row.needs));
 }
 
 /* The spec names an optimiser with its options and schedule, such as "heavy-ball:beta=0.8,schedule=cosine". */

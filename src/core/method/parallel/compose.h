@@ -158,7 +158,7 @@ double p2pi_tracking_step(const p2p_setting *at, double rate, double variance);
 #define P2PI_AVERAGE(memory_) .up = &p2pi_up_mean, .down = &p2pi_down_direction, .memory = memory_
 #define P2PI_NEEDS(traits, words) .needs = (traits), .wanted = words
 #define P2PI_NEEDS_UNBIASED P2PI_NEEDS(P2P_UNBIASED, "unbiased")
-#define P2PI_NEEDS_CONTRACTIVE P2PI_NEEDS(P2P_CONTRACTIVE, "contractive; wrap it in scaled()")
+#define P2PI_NEEDS_CONTRACTIVE P2PI_NEEDS(P2P_CONTRACTIVE, "contractive")
 
 /** Define the vtable of a method with instance `type`, whose id_start function calls p2pi_compose_start. */
 #define P2PI_COMPOSED(id, type, name, help, paper, options_, traits_, compressor_)                                   \
