@@ -120,8 +120,7 @@ check(const p2p_topology *self, const p2pi_edges *from, const double *row)
 
         for (size_t k = self->start[i]; k < self->start[i + 1]; k++) {
             if (!isfinite(row[k]) || row[k] < 0)
-                return p2p_fail(P2P_EINVAL, "%s: row %zu: weight %g: expected a number above 0", from->source, i,
-                                row[k]);
+                return p2p_fail(P2P_EINVAL, "%s: row %zu: weight %g: expected at least 0", from->source, i, row[k]);
             sum += row[k];
         }
         if (sum > 1 + 1e-12)

@@ -454,6 +454,17 @@ put_matrix(size_t rows, size_t cols, const double *entries)
     return path_of("w.npy");
 }
 
+/* In a matrix, 0 is a valid entry, which means that the edge is absent in that round. */
+START_TEST(a_periodic_matrix_has_no_negative_weights)
+{
+    char spec[P2P_TEXT_MAX];
+    p2p_topology *t;
+
+    snprintf(spec, sizeof spec, "periodic:%.200s", put_matrix(2, 2, (double[]){ 1.5, -0.5, -0.5, 1.5 }));
+    ck_fails(p2p_topology_new(&t, spec, NULL, 0, 1), P2P_EINVAL, "row 0: weight -0.5: expected at least 0");
+}
+END_TEST
+
 START_TEST(matrices_are_read)
 {
     const double w[] = { 0.75, 0.25, 0, 0.25, 0.5, 0.25, 0, 0.25, 0.75 };
@@ -615,6 +626,7 @@ graph_files_suite(void)
     tcase_add_loop_test(tc, bad_graphml_is_refused, 0, sizeof bad_graphml / sizeof *bad_graphml);
     tcase_add_test(tc, graphml_has_bounds);
     tcase_add_test(tc, matrices_are_read);
+    tcase_add_test(tc, a_periodic_matrix_has_no_negative_weights);
     tcase_add_test(tc, weights_may_come_from_a_file);
     tcase_add_loop_test(tc, what_is_written_reads_back, 0, sizeof written / sizeof *written);
     tcase_add_test(tc, odd_diagonals_read_back);
