@@ -201,9 +201,15 @@ END_TEST
 
 static const char *const graphs[] = { "ring", "star", "path", "complete", "torus:rows=4,cols=4" };
 
-/*
- * Each row runs on five graphs. The last four methods are inexact, and their limit of 2 only shows that they start.
- */
+static void
+open_on_graph(trial *t, int graph)
+{
+    trial_open(
+        t, (trial_setup){
+               .topology = graphs[graph], .nodes = graph == 4 ? 16 : 8, .problem = "quadratic:dim=20", .seed = 1 });
+}
+
+/* Each row runs on five graphs. */
 START_TEST(automatic_parameters_converge)
 {
     static const struct {
@@ -218,21 +224,46 @@ START_TEST(automatic_parameters_converge)
         { "nids", "identity", 1e-10, 2500 },    { "d2", "identity", 1e-10, 2500 },
         { "extra", "identity", 1e-10, 2500 },   { "gt", "identity", 1e-10, 4000 },
         { "cgt", "topk:k=10%", 1e-4, 12000 },   { "beer", "sign", 1e-6, 12000 },
-        { "dgd", "identity", 2, 500 },          { "choco", "topk:k=10%", 2, 4000 },
-        { "squarm", "topk:k=10%", 2, 4000 },    { "deepsqueeze", "qinf:bits=4", 2, 4000 },
     };
     const int row = _i / 5, graph = _i % 5;
     trial t;
 
-    trial_open(
-        &t, (trial_setup){
-                .topology = graphs[graph], .nodes = graph == 4 ? 16 : 8, .problem = "quadratic:dim=20", .seed = 1 });
+    open_on_graph(&t, graph);
     if (strcmp(rows[row].method, "d2") == 0 && t.figures.lambda_n <= -1.0 / 3 + 1e-9)
         ck_fails(trial_start(&t, "d2", "identity"), P2P_ENOTSUP, "above -1/3");
     else {
         ck_ok(trial_start(&t, rows[row].method, rows[row].compressor));
         trial_reach(&t, rows[row].error, rows[row].rounds);
     }
+    trial_close(&t);
+}
+END_TEST
+
+/*
+ * The nodes of an inexact method keep disagreeing, and may end further from the optimum than they began, so this test
+ * measures f - f* at their mean. It may be up to twice the value that was recorded for each of the five graphs.
+ */
+START_TEST(automatic_parameters_of_inexact_methods_reduce_the_gap)
+{
+    static const struct {
+        const char *method, *compressor;
+        uint32_t rounds;
+        double gaps[5];
+    } rows[] = {
+        { "dgd", "identity", 500, { 0.042, 0.23, 0.06, 0.024, 0.0037 } },
+        { "choco", "topk:k=10%", 4000, { 0.0012, 0.0063, 0.004, 7.7e-5, 2e-4 } },
+        { "squarm", "topk:k=10%", 4000, { 0.036, 0.13, 0.049, 0.0047, 0.0086 } },
+        { "deepsqueeze", "qinf:bits=4", 4000, { 0.035, 0.13, 0.048, 0.0032, 0.0083 } },
+    };
+    const int row = _i / 5, graph = _i % 5;
+    const double limit = 2 * rows[row].gaps[graph];
+    trial t;
+
+    open_on_graph(&t, graph);
+    ck_ok(trial_start(&t, rows[row].method, rows[row].compressor));
+    ck_assert_double_gt(trial_gap(&t), limit); /* so that a method that does not move fails */
+    ck_ok(lockstep_rounds(&t.swarm, 0, rows[row].rounds));
+    ck_assert_double_lt(trial_gap(&t), limit);
     trial_close(&t);
 }
 END_TEST
@@ -342,7 +373,8 @@ rates_suite(void)
     tcase_add_test(tc, a_range_that_shrinks_too_fast_widens_again);
     tcase_add_loop_test(tc, cold_without_loss_is_nids, 0, 2);
     tcase_add_loop_test(tc, without_loss_they_are_the_uncompressed_methods, 0, 6);
-    tcase_add_loop_test(tc, automatic_parameters_converge, 0, 18 * 5);
+    tcase_add_loop_test(tc, automatic_parameters_converge, 0, 14 * 5);
+    tcase_add_loop_test(tc, automatic_parameters_of_inexact_methods_reduce_the_gap, 0, 4 * 5);
     tcase_add_loop_test(tc, consensus_keeps_the_mean, 0, 5);
     tcase_add_loop_test(tc, single_precision_runs, 0, 9);
     tcase_add_loop_test(tc, a_swarm_of_one, 0, 13);
