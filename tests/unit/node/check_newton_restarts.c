@@ -2,6 +2,7 @@
 #include "core/node/checks/common/check_state.h"
 #include "core/node/protocol/components.h"
 #include "core/preconditioner/jacobian/jacobian_probes.h"
+#include "core/preconditioner/newton/valley_test.h"
 #include "swarms.h"
 
 #include <math.h>
@@ -9,15 +10,17 @@
 /* Only a packet with a matrix is longer than MATRIX_BYTES. */
 enum { NODES = 3, MATRIX_BYTES = 3000 };
 
-typedef enum { SMALL_VI, SPARSE_MINIMISATION, DENSE_VI } test_problem;
-static const size_t DIMS[] = { [SMALL_VI] = 20, [SPARSE_MINIMISATION] = 130, [DENSE_VI] = 101 };
+typedef enum { SMALL_VI, SPARSE_MINIMISATION, DENSE_VI, SPARSE_VI } test_problem;
+static const size_t DIMS[] = { [SMALL_VI] = 20, [SPARSE_MINIMISATION] = 130, [DENSE_VI] = 101, [SPARSE_VI] = 130 };
 
 static struct {
     test_problem problem;
     p2pi_sim_run *run;
-    bool is_counting;         /* during the first attempt */
-    int allocations, refused; /* the number of the one that fails, counted from 1 */
-    int in_klu, packets;      /* allocations of these two kinds */
+    bool is_counting;           /* during the first attempt */
+    int allocations, refused;   /* the number of the one that fails, counted from 1 */
+    int in_klu, packets;        /* allocations of these two kinds */
+    int valley_from, valley_to; /* the numbers of the allocations that begin the first valley test */
+    int valley_tests;
     int converged, restarted; /* nodes */
     uint32_t rounds;
     outcome out;
@@ -32,6 +35,7 @@ p2pi_jacobian_probes *__real_p2pi_jacobian_probes_new(const p2p_problem *problem
 p2pi_jacobian_probes *__wrap_p2pi_jacobian_probes_new(const p2p_problem *problem, const p2pi_precond *precond);
 bool __wrap_p2pi_check_matrix_pays_off(const p2pi_checker *self, double residual, double goal);
 p2pi_sketch_order __wrap_p2pi_check_order_sketch(const p2pi_checker *self);
+__typeof__(p2pi_valley_test_new) __real_p2pi_valley_test_new, __wrap_p2pi_valley_test_new;
 __attribute__((visibility("default"))) void *SuiteSparse_malloc(size_t count, size_t size);
 
 static const p2pi_checker *
@@ -61,6 +65,22 @@ __wrap_p2pi_jacobian_probes_new(const p2p_problem *problem, const p2pi_precond *
 {
     trial.is_counting |= trial.allocations == 0;
     return __real_p2pi_jacobian_probes_new(problem, precond);
+}
+
+p2pi_valley_test *
+__wrap_p2pi_valley_test_new(p2pi_josephy_newton *attempt, p2p_view start)
+{
+    const int before = trial.allocations;
+
+    if (trial.problem == SPARSE_VI) /* a negligible residual would end the test before its first factorisation */
+        attempt->residual = 1;
+    p2pi_valley_test *test = __real_p2pi_valley_test_new(attempt, start);
+
+    if (trial.valley_tests++ == 0) {
+        trial.valley_from = before + 1;
+        trial.valley_to = trial.allocations;
+    }
+    return test;
 }
 
 void *
@@ -121,11 +141,12 @@ ring_of_springs(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec
 static p2p_status
 problem_of(void *user, size_t rank, p2p_problem **out)
 {
+    const bool is_sparse = trial.problem == SPARSE_MINIMISATION || trial.problem == SPARSE_VI;
     const p2p_layer layer = { .name = "x", .rows = DIMS[trial.problem], .cols = 1 };
     const p2p_problem_vt table = { .size = sizeof table,
                                    .layers = &layer,
                                    .layer_count = 1,
-                                   .grad = trial.problem == SPARSE_MINIMISATION ? ring_of_springs : stiff_operator,
+                                   .grad = is_sparse ? ring_of_springs : stiff_operator,
                                    .flags = trial.problem == SPARSE_MINIMISATION ? 0 : P2P_PROBLEM_GAME };
 
     (void)user, (void)rank;
@@ -189,6 +210,20 @@ START_TEST(a_lack_of_memory_costs_only_the_attempt)
 }
 END_TEST
 
+/*
+ * The valley test allocates its own vectors first (0) and sparse factors last (1). If either allocation fails, the
+ * point is untested, so a second attempt must reach the test before the run may succeed.
+ */
+START_TEST(a_valley_test_without_memory_fails_the_attempt)
+{
+    solve(SPARSE_VI, FAST, 0);
+    ck_assert_int_eq(trial.valley_tests, 1);
+    ck_assert_int_gt(trial.valley_to, trial.valley_from);
+    solve(SPARSE_VI, FAST, _i == 0 ? trial.valley_from : trial.valley_to);
+    ck_assert_int_eq(trial.valley_tests, 2);
+}
+END_TEST
+
 /* At 64 kbit/s, a Jacobian takes longer than round-timeout. */
 START_TEST(a_slow_link_costs_no_rounds)
 {
@@ -206,6 +241,7 @@ main(void)
 
     tcase_set_timeout(tc, 300);
     tcase_add_loop_test(tc, a_lack_of_memory_costs_only_the_attempt, SMALL_VI, SPARSE_MINIMISATION + 1);
+    tcase_add_loop_test(tc, a_valley_test_without_memory_fails_the_attempt, 0, 2);
     tcase_add_test(tc, a_slow_link_costs_no_rounds);
     suite_add_tcase(suites[0], tc);
     return run_suites(sizeof suites / sizeof *suites, suites);

@@ -62,7 +62,7 @@ check_newton_restarts_CPPFLAGS = $(unit_cppflags)
 check_newton_restarts_CFLAGS = $(unit_cflags)
 check_newton_restarts_LDADD = $(unit_ldadd)
 check_newton_restarts_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=calloc,--wrap=p2pi_outbox_packet,--wrap=p2pi_jacobian_probes_new \
-	-Wl,--wrap=p2pi_check_matrix_pays_off,--wrap=p2pi_check_order_sketch
+	-Wl,--wrap=p2pi_check_matrix_pays_off,--wrap=p2pi_check_order_sketch,--wrap=p2pi_valley_test_new
 
 check_PROGRAMS += check_dense_hessians
 TESTS += check_dense_hessians

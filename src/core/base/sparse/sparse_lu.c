@@ -91,6 +91,12 @@ p2pi_sparse_lu_factorise(p2pi_sparse_lu *self)
     return true;
 }
 
+bool
+p2pi_sparse_lu_lacks_memory(const p2pi_sparse_lu *self)
+{
+    return self->common.status == KLU_OUT_OF_MEMORY;
+}
+
 void
 p2pi_sparse_lu_substitute(p2pi_sparse_lu *self, double *b)
 {

@@ -38,6 +38,8 @@ p2pi_sparse_lu_cost p2pi_sparse_lu_cost_of(const p2pi_sparse_lu *self);
  * outgrow their limit, which makes the entries of the cost infinite.
  */
 bool p2pi_sparse_lu_factorise(p2pi_sparse_lu *self);
+/** Returns true if the latest factorisation ran out of memory. */
+bool p2pi_sparse_lu_lacks_memory(const p2pi_sparse_lu *self);
 
 /* ---- after a successful factorisation */
 

@@ -36,6 +36,13 @@ p2pi_sparse_lu_factorise(p2pi_sparse_lu *self)
     abort();
 }
 
+bool
+p2pi_sparse_lu_lacks_memory(const p2pi_sparse_lu *self)
+{
+    (void)self;
+    abort();
+}
+
 void
 p2pi_sparse_lu_substitute(p2pi_sparse_lu *self, double *b)
 {

@@ -161,6 +161,7 @@ factorise(interior_point *self)
         values[vi->start[b->k]] += b->z / b->s;
     self->has_factors = p2pi_newton_matrix_factorise(&self->system, &self->work->done);
     self->work->next = p2pi_newton_matrix_work(&self->system);
+    self->work->lacks_memory |= p2pi_newton_matrix_lacks_memory(&self->system);
     return self->has_factors;
 }
 

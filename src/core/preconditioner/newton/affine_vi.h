@@ -23,7 +23,8 @@ typedef struct {
 /** The work of factorisations, in the units of newton_matrix.h. */
 typedef struct {
     double done, limit;
-    double next; /* predicted for one more */
+    double next;       /* predicted for one more */
+    bool lacks_memory; /* the solver or its caller has run out of memory; never cleared */
 } p2pi_work_account;
 
 /** Returns a problem whose arrays are zeroed, or NULL if out of memory. */

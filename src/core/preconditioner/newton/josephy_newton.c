@@ -341,8 +341,10 @@ solve_subproblem(p2pi_josephy_newton *self)
 {
     const p2p_problem *problem = self->jacobian->problem;
 
-    if (!start_subproblem(self))
+    if (!start_subproblem(self)) {
+        self->account.lacks_memory = true;
         return P2PI_HAS_FAILED;
+    }
     if (self->account.done == 0 && !can_afford(self, P2PI_USUAL_FACTORISATIONS))
         return P2PI_IS_TOO_COSTLY;
     const bool has_begun = p2pi_affine_vi_solve(self->subproblem, &self->account);

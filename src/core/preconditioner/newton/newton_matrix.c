@@ -90,6 +90,12 @@ p2pi_newton_matrix_factorise(p2pi_newton_matrix *self, double *work)
     return p2pi_dense_factorise(n, self->dense, self->pivots);
 }
 
+bool
+p2pi_newton_matrix_lacks_memory(const p2pi_newton_matrix *self)
+{
+    return self->sparse != NULL ? p2pi_sparse_lu_lacks_memory(self->sparse) : self->dense == NULL;
+}
+
 void
 p2pi_newton_matrix_substitute(const p2pi_newton_matrix *self, double *b)
 {

@@ -24,6 +24,8 @@ void p2pi_newton_matrix_release(p2pi_newton_matrix *self);
 double p2pi_newton_matrix_work(const p2pi_newton_matrix *self);
 /** Adds the actual work to `work`. Returns false if the matrix is singular or its factors do not fit. */
 bool p2pi_newton_matrix_factorise(p2pi_newton_matrix *self, double *work);
+/** Returns true if the latest factorisation ran out of memory. */
+bool p2pi_newton_matrix_lacks_memory(const p2pi_newton_matrix *self);
 /** b = A^-1 b. */
 void p2pi_newton_matrix_substitute(const p2pi_newton_matrix *self, double *b);
 /** Returns true if a factorised symmetric matrix is positive definite. Overwrites the factors and `scratch`. */

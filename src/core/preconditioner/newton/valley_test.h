@@ -24,6 +24,7 @@ typedef struct p2pi_valley_test p2pi_valley_test;
 /**
  * Begin the test, which takes over a converged attempt and asks for points through its `state` and `y`. It ends by
  * restoring `y`, and the state too unless it has found an error. `start` is the initial point, and may be empty.
+ * A step that cannot be computed ends the test without a finding, so the caller must check account.lacks_memory.
  * Returns NULL if out of memory; otherwise the caller frees it.
  */
 p2pi_valley_test *p2pi_valley_test_new(p2pi_josephy_newton *attempt, p2p_view start);
