@@ -252,7 +252,7 @@ P2P_API int p2p_verdict_excludes(const p2p_verdict *self, size_t rank);
 
 /**
  * Return 1 if the swarm's result stands although `failed` nodes have ended with `status`. This holds for up to
- * `max-byzantine` nodes that have diverged, or whose problem has failed.
+ * `max-byzantine` nodes that have diverged or timed out, or whose problem has failed.
  */
 P2P_API int p2p_swarm_survives(const p2p_swarm *swarm, p2p_status status, size_t failed);
 

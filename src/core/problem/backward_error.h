@@ -5,9 +5,9 @@
  *
  *     r_k = min(1, |the part of F_k not balanced by an active bound| / S_k)
  *
- * S_k is the change in F_k when each entry moves by its own magnitude (core/preconditioner/vi/row_norm_probes.h), excluding
- * any offset (spans.h). On a simplex, the constant component of F is removed first. Because a large payoff can give
- * an unused entry a large S_k, the best response k is assigned at least
+ * S_k is the change in F_k when each entry moves by its own magnitude (core/preconditioner/vi/row_norm_probes.h),
+ * excluding any offset (spans.h). On a simplex, the constant component of F is removed first. Because a large payoff
+ * can give an unused entry a large S_k, the best response k is assigned at least
  *
  *     r_k = min(1, duality gap / sum_j x_j S_j)^2
  *

@@ -13,7 +13,8 @@
  *     gossip = g / ((1 + g u) beta);    dual = gossip / (1 + 3 u);    rate = 1 / (1 + w + 5 u)
  *
  * In a linear model of acold without curvature, in which all eigenvalues of the Laplacian equal beta, at most 83 % of
- * the variance then returns for any w (bench/methods/loop_gain.py). This is a design criterion, not a proof of convergence.
+ * the variance then returns for any w (bench/methods/loop_gain.py). This is a design criterion, not a proof of
+ * convergence.
  */
 #ifndef P2PI_ERROR_GAINS_H
 #define P2PI_ERROR_GAINS_H

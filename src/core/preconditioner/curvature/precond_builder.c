@@ -285,8 +285,8 @@ find_newton_step(space *s)
 }
 
 /*
- * Returns the largest relative error of an entry (precond_builder.h). An entry that tends to 0 has no relative error. It
- * is skipped if it is within the noise of 0, and the Newton step leads to 0 within its own error.
+ * Returns the largest relative error of an entry (precond_builder.h). An entry that tends to 0 has no relative error.
+ * It is skipped if it is within the noise of 0, and the Newton step leads to 0 within its own error.
  * Test: test_a_solution_at_zero_is_found.
  *
  * x + step has about twice as many correct digits as x, so it tells 0 from a small number much earlier. An entry that

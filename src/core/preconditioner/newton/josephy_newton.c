@@ -490,7 +490,8 @@ reject_trial(p2pi_josephy_newton *self, double step, double damping)
 /*
  * Estimates the distance from y to the solution, for steps that shrink at the rate of the residual. An idle step leaves
  * mostly noise, which shows no rate. If it is part of a drift, an error of J may have kept it short, so the force that
- * remains counts as that of the flattest direction. Tests: seeds 700029 and 600191 of tests/campaigns/transformed_problems.py.
+ * remains counts as that of the flattest direction. Tests: seeds 700029 and 600191 of
+ * tests/campaigns/transformed_problems.py.
  */
 static double
 remaining_distance(const p2pi_josephy_newton *self, double step, double residual, bool was_idle)
@@ -562,7 +563,8 @@ judge_trial(p2pi_josephy_newton *self)
 /*
  * Returns true if x has grown until its rounding errors could hide the residual with which the attempt began. An
  * entry with an offset that merely leaves its bound adds rounding errors too, but has not grown.
- * Tests: test_single_precision_solves_only_programs_with_a_solution, seed 800943 of tests/campaigns/transformed_problems.py.
+ * Tests: test_single_precision_solves_only_programs_with_a_solution, seed 800943 of
+ * tests/campaigns/transformed_problems.py.
  */
 static bool
 has_run_away(const p2pi_josephy_newton *self)

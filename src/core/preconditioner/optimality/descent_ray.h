@@ -7,7 +7,8 @@
  * Only entries that move away from 0 and towards no bound count. On the way to a minimum the slope vanishes, whereas
  * on a ray it persists while |d / t| grows. No finite move can tell a ray from a distant minimum, so a run is given up
  * only where it could not have located one: when the rounding errors of x are about to hide the slope, or x is about
- * to overflow. The result is strong evidence, but no proof. infeasibility_ray.h is the counterpart for a variational inequality.
+ * to overflow. The result is strong evidence, but no proof. infeasibility_ray.h is the counterpart for a variational
+ * inequality.
  */
 #ifndef P2PI_DESCENT_RAY_H
 #define P2PI_DESCENT_RAY_H

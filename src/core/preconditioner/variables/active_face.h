@@ -27,7 +27,10 @@ typedef struct {
 size_t p2pi_active_face_doubles(size_t dim);
 p2pi_active_face p2pi_active_face_in(double *memory, const p2p_problem *problem);
 
-/** Compute T for R'R + damping D'D (scaled_residual.h). If `held` is NULL, T spans the whole space and ignores simplices. */
+/**
+ * Compute T for R'R + damping D'D (scaled_residual.h). If `held` is NULL, T spans the whole space and ignores
+ * simplices.
+ */
 void p2pi_active_face_build(p2pi_active_face *self, const p2pi_precond *precond, const uint8_t *held, double damping);
 /** move = T z */
 void p2pi_active_face_push(const p2pi_active_face *self, const double *z, double *move);

@@ -20,7 +20,9 @@ enum { FORCE_MIN = 64, CURVATURE_MAX = 4 };
 static const double STOPPED_MAX = 0.1; /* fraction of a move that may head for a bound; above qinf's noise */
 static const double LAST_MARGIN = 10;  /* safety factor for the final cycle; typical noise allows it */
 static const double WEIGHT_MIN = 1e-3; /* slowest listed entry relative to the fastest; arbitrary */
-/* The final cycle must move an entry this far. The moves on a ray keep growing, so small units only delay the result. */
+/*
+ * The final cycle must move an entry this far. The moves on a ray keep growing, so small units only delay the result.
+ */
 static const double OUTWARD_MIN = 1e3;
 
 /* The two ends of a cycle: c and F(c) are in the preconditioner, and f = F(x). */

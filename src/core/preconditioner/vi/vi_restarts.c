@@ -259,8 +259,8 @@ equalise_coupled_entries(const p2p_problem *problem, double *v)
 }
 
 /*
- * Like p2pi_vi_restarts_distance, but every entry is treated as having moved by a few rounding errors. Otherwise the scale
- * of an entry that rounding has frozen would shrink for ever, and x would lose accuracy.
+ * Like p2pi_vi_restarts_distance, but every entry is treated as having moved by a few rounding errors. Otherwise the
+ * scale of an entry that rounding has frozen would shrink for ever, and x would lose accuracy.
  * Test: test_a_service_keeps_its_digits_and_follows_a_change.
  */
 static double

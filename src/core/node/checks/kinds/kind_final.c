@@ -115,7 +115,10 @@ draw_of(const p2pi_checker *self)
     return P2P_ALL_SAMPLES - QUESTIONS + self->final->question;
 }
 
-/* Accumulate one evaluation and advance to the next. `value` includes the regulariser, and self->work is the gradient. */
+/*
+ * Accumulate one evaluation and advance to the next. `value` includes the regulariser, and self->work is the
+ * gradient.
+ */
 static void
 take_answer(p2pi_checker *self, double value)
 {

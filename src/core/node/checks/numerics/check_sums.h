@@ -5,7 +5,8 @@
  * The terms require up to four gradients: one at the point, two at finite-difference probes that scale the residual,
  * and a repeat at the point. The repeat measures the noise of a user-defined problem (core/problem/noise.h), and is
  * needed after the first check only if there is some. Curvature probes follow if requested
- * (core/preconditioner/curvature/curvature_probes.h). A variational inequality may replace the residual's probes with its own.
+ * (core/preconditioner/curvature/curvature_probes.h). A variational inequality may replace the residual's probes with
+ * its own.
  */
 #ifndef P2PI_CHECK_SUMS_H
 #define P2PI_CHECK_SUMS_H

@@ -1,6 +1,7 @@
 /*
  * Detects an inexact run that ends before it has settled. Such a run has no convergence checks, so each node applies
- * one of two stationarity tests to its own iterate during the second half of the run, or its last rounds if it is stopped.
+ * one of two stationarity tests to its own iterate during the second half of the run, or its last rounds if it is
+ * stopped.
  *
  * The *travel test* fires if the distance from the initial point grew in every round and more than doubled; noise
  * would sometimes reduce it. It is deliberately lenient, because a good model may drift indefinitely.

@@ -55,7 +55,10 @@ p2pi_suspension_holds(const p2pi_machine *self)
         return false;
     if (self->final_average.is_over || p2pi_checker_verdict(self->final_check).end != P2P_END_NONE)
         return p2pi_suspension_has_pending_result(self);
-    /* lost_at is when return-timeout expires. A node without neighbours pauses instead (p2pi_edge_events_halt_if_alone). */
+    /*
+     * lost_at is when return-timeout expires. A node without neighbours pauses instead
+     * (p2pi_edge_events_halt_if_alone).
+     */
     if (node->now >= node->graph.lost_at || p2pi_members_live(self->members) == 0)
         return false;
     for (size_t i = 0; i < node->near.degree; i++) {
