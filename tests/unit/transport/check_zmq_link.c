@@ -1108,6 +1108,44 @@ START_TEST(a_removed_member_gets_the_last_messages_and_is_no_longer_heard)
 }
 END_TEST
 
+/*
+ * Node a is behind NAT, so only the connection tells it who has sent a message. It has not yet read those of b when
+ * another key takes b's rank, either directly (0) or after a removal (1).
+ */
+START_TEST(unread_messages_do_not_pass_to_the_next_key)
+{
+    const p2pi_zmq_member members[] = {
+        { .rank = RANK_A, .public_key = a.identity.public_key },
+        { .rank = RANK_B, .public_key = b.identity.public_key, .endpoint = b.endpoint },
+    };
+
+    open_with_a_behind_nat();
+    ck_assert(send_text(&a, "hello", 5));
+    wait_for(b.up);
+    for (int i = 0; i < 20; i++)
+        ck_assert(send_text(&b, "old", 3));
+    while (!p2pi_zmq_pending(a.link))
+        poll(NULL, 0, 1);
+    p2pi_zmq_close(&b.link);
+    if (_i == 1) {
+        ck_ok(p2pi_zmq_admit(a.link, 1, members));
+        p2pi_zmq_attend(a.link);
+    }
+
+    listen_on(&b); /* with a new key and port */
+    ck_ok(open_party(&b, &a, RANK_A, ENCRYPTED, a.identity.public_key, members));
+    ck_ok(p2pi_zmq_admit(a.link, 2, members));
+    p2pi_zmq_attend(a.link);
+    wait_for(a.up == 2);
+    ck_assert(send_text(&a, "hello", 5));
+    wait_for(b.up);
+    ck_assert(send_text(&b, "new", 3));
+    wait_for(strcmp(a.text, "new") == 0);
+    ck_assert_uint_eq(a.got, 1);
+    close_both();
+}
+END_TEST
+
 /* ---- backlogs. The ways from b to a: */
 
 enum { BEHIND_NAT, BY_ACCEPTED, BY_OUTGOING };
@@ -2474,6 +2512,7 @@ zmq_link_suite(void)
     tcase_add_test(tc, a_node_behind_nat_receives_over_its_own_connection);
     tcase_add_test(tc, a_busy_node_behind_nat_gets_the_last_messages);
     tcase_add_loop_test(tc, a_removed_member_gets_the_last_messages_and_is_no_longer_heard, 0, 3);
+    tcase_add_loop_test(tc, unread_messages_do_not_pass_to_the_next_key, 0, 2);
     tcase_add_test(tc, a_neighbour_is_not_lost_in_the_middle_of_its_last_message);
     tcase_add_loop_test(tc, a_long_message_in_one_frame_ends_its_connection, 0, 2);
     tcase_add_test(tc, a_failed_handshake_does_not_end_the_wait_for_the_last_messages);
