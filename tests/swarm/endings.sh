@@ -106,6 +106,15 @@ service_leaves() {
 }
 check "in continuous mode, SIGTERM is a normal end" service_leaves
 
+# The step size is far too large, so the only node diverges.
+service_fails() {
+    local_swarm failing --nodes 1 --rounds never --method dgd:step=1e6 || return 1
+    timeout 60 "$P2POPT" node --swarm swarm.yaml --key node-0.cert --json >node.json
+    is $? 1 status || return 1
+    said node.json '"outcome": "not converged"' '"reached": false'
+}
+check "in continuous mode, a node that fails reports that it has not converged" service_fails
+
 # run_stopped SIGNAL OPTION...
 run_stopped() {
     signal=$1 && shift
