@@ -227,6 +227,7 @@ def test_an_exception_of_the_gradient_arrives(call):
         (dict(jac=[lambda x: np.ones(3)]), r"the gradient has the shape \(3,\): expected \(2,\)"),
         (dict(jac=[lambda x: 1.0]), r"the gradient has the shape \(1,\)"),
         (dict(jac=[lambda x: None]), "the gradient is None"),
+        (dict(jac=[lambda x: (1.0, x)]), r"the gradient from jac is a tuple.*the shape \(2,\).*jac=True"),
         (dict(jac=GRADIENTS[0]), "expected one function and a swarm"),
         (dict(jac=[]), "expected one function and a swarm"),
         (dict(swarm=p2popt.Swarm(3)), "expected one function and a swarm"),
