@@ -53,6 +53,14 @@ def test_one_bad_minibatch_at_any_time(kind, factor, expected, rank, call, caplo
     assert "{} were skipped and {} clipped".format(*expected) in caplog.text
 
 
+@pytest.mark.parametrize("huge", [1e8, 1e100])
+@pytest.mark.parametrize("start", [[np.nan, 1], [1, -1], [1, 1, 1], [1, np.nan, 1], 7 * [np.nan] + [1, 1, 1]])
+def test_several_bad_minibatches_at_the_start(start, huge):
+    result = train([site(0), site(1, lambda k: huge * start[k] if k < len(start) else 1), site(2), site(3)])
+    assert result.success and excess(result.x) < 0.05
+    assert counts(result) == (np.isnan(start).sum(), np.isfinite(start).sum())
+
+
 @pytest.mark.parametrize("kind, factor", [("f32", 1e36), ("default", 1e100), ("default", 1e200)])
 def test_an_extreme_first_gradient_does_not_move_the_model_far(kind, factor):
     """The first gradient cannot be clipped, and these exceed the largest size that a node can send."""

@@ -29,6 +29,22 @@ p2pi_gradient_guard_may_skip(const p2pi_gradient_guard *self, size_t rounds)
     return self->backlog < BACKLOG_MAX && self->backlog < rounds / 2;
 }
 
+/*
+ * Only a later gradient can show that the first ones were outliers. gradient_sizes.c then forgets them too, provided
+ * that the first round has not ended. Skipped gradients use up that round, so the initial gradients that follow one
+ * only calibrate the quantile. Test: test_several_bad_minibatches_at_the_start.
+ */
+static void
+screen_initial_gradient(p2pi_gradient_guard *self, p2p_vec g, double norm)
+{
+    if (self->usual > P2PI_OUTLIER_FACTOR * norm) {
+        self->clipped = self->seen - 1;
+        self->usual = self->threshold = 0;
+    } else if (self->skipped > 0 && self->seen < P2PI_INITIAL_GRADIENTS) {
+        p2p_vec_zero(g);
+    }
+}
+
 /* A zero gradient, as in a minibatch without any active feature, says nothing about the size of the others. */
 void
 p2pi_gradient_guard_apply(p2pi_gradient_guard *self, p2p_vec g)
@@ -45,11 +61,8 @@ p2pi_gradient_guard_apply(p2pi_gradient_guard *self, p2p_vec g)
     self->seen++;
     if (norm == 0)
         return;
-    /* Only the second gradient can show that the first was an outlier. gradient_sizes.c then forgets it too. */
-    if (self->seen == 2 && self->usual > P2PI_OUTLIER_FACTOR * norm) {
-        self->clipped++;
-        self->usual = self->threshold = 0;
-    }
+    if (self->seen <= P2PI_INITIAL_GRADIENTS)
+        screen_initial_gradient(self, g, norm);
     if (self->usual == 0) {
         self->usual = norm;
     } else if (norm > P2PI_OUTLIER_FACTOR * self->usual && norm > self->threshold) {

@@ -21,6 +21,11 @@
  * in one minibatch of n balances the others with a gradient n times as long. Test: test_a_rare_class_is_not_clipped.
  */
 enum { P2PI_OUTLIER_FACTOR = 300 };
+/**
+ * Each of this many initial gradients can show that those before it were outliers. They make up one round of the
+ * default SGD, after which an outlier has already affected the neighbours.
+ */
+enum { P2PI_INITIAL_GRADIENTS = 4 };
 
 /** Zero it first. A checkpoint saves it. */
 typedef struct {
@@ -33,7 +38,7 @@ typedef struct {
 
 /** Returns false if so many recent gradients were skipped that the next such one must fail a run of these rounds. */
 bool p2pi_gradient_guard_may_skip(const p2pi_gradient_guard *self, size_t rounds);
-/** Set g to 0 if it is not finite, and clip it if it is an outlier. */
+/** Set g to 0 if it is not finite or cannot be trusted yet, and clip it if it is an outlier. */
 void p2pi_gradient_guard_apply(p2pi_gradient_guard *self, p2p_vec g);
 
 #endif
