@@ -10,11 +10,11 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "nnY/K}E^[ISvyn0{8=J?z63ncgk205OrI{qY<voi"
-    signing-key: "]oZozUTikxjR/I^jOP.g-mdH?pGBMt>LQRwT%7g["
+    key: "RLD-yO48u#xgBq!xK%:3RT5q!}62{BNp-8)J&/@&"
+    signing-key: "TGCbk)i)R%wo?JhE?mNvtjGG<gJ?VT-AJ%*Sm>pP"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "p:cb6f[a1+Uiipu!vO.O^n<qKi6V:mq$T7l.GhRi"
-    signing-key: "q<ZsE{Xz+r>qRFh{^4+CW6{Oz?sZRwEQbmM/vqDK"
+    key: "MYc0f]pUXwb!E3sCBC^h?l8jrkCeDedyc#zuX-h^"
+    signing-key: "[[vTGfDuFb6FLw1MZV9EOVSJ!qv$pq5.r%U)uqeD"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "5?)t?)?Kge1nQ:iV=-Or/O0<iJ/cW<Jb/tw]97ta"
-    signing-key: "ByIa0if[=%B$SNJFSM[T6&tT1TcC4pPN-$LV:1^}"
+    key: "/y32nIM+th3aspCYga5a06hRCk]q$lf}D>>3IEj%"
+    signing-key: "xMkV<>@Bmsn$&-KOOu9E&=?Zs{!AKaLee3HLpIZz"

@@ -12,8 +12,8 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "OVSRsUSc^bCZ#FTw%0Xs[gi}^]w}KF8^p}%KQs*c"
-    signing-key: "62&mI-XFV(NQ&b2D]W^-dAm^$uMZl!g(<e5H#oT3"
+    key: ".&MVj=9*--@2ijjnb@N{SGut+7j4smPmQGDg$:C="
+    signing-key: "U7bT5(PL)W^j0xP4p7eBkS)w>yUKx{Ah{&**:dl$"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "f&#T2vO7AEr888j4<MArXhDV]<)R*B=54L@a@?$n"
-    signing-key: "(QY*2<1-wR/DVrQ&(&GyTG(bxE*-*bCnTv{KnW<I"
+    key: "kaEHPzKX-cHio::kUreT&xDwoe.6b6iTdP3.}I{+"
+    signing-key: "F6ww9fYj!CZ<BN&0N%A*MHg}E{@Ae}OS.$[>OfMZ"

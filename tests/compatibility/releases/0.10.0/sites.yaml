@@ -19,11 +19,11 @@ columns: |2
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "*EqQW3]vh.=!:kLDjwfpHjv^UMQK7!RMzmaWYB*J"
-    signing-key: "^#6)%nxLpq4X+=V30#T&N*^rN*6/iLu^j2KavjSF"
+    key: "X(r=fg}W!WqP@rDXq7JV0Q1Rva68?&9$lBiLW92L"
+    signing-key: "M)8-NH5[FJH)%&TD*=.otW47rv==w%K8HeOn/u1*"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "R/^M)2}vWt?94]J<IUgJAtf$Vv:0xufLphSNJsf*"
-    signing-key: "Hibnxw!WG8ze+6piXL4ljc!?]Q?w]Mpr!LoR8B2m"
+    key: "QF&.yg/8X%=rZDG<KuFY<8EEh7rv@]?0Dt/17+OH"
+    signing-key: "a9$3HinKx65s6w0d3%a1p5e(O.]E>=m<36ZV#7:C"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "wE!fpUxY/g8f[(36r+tTd.r2c>1eb/jOWXK}b[?-"
-    signing-key: ".Li9YKaJj<R70TU)%ba+9AX.cD!#3<M?lpFS(:KC"
+    key: "3Eu-a-@):*SgNd3XFH+QSb}8B/7cE-.FIPi063++"
+    signing-key: "P6=]bj[N=j&Pdo(.&Sg%Vomqqmz@#qp&[v&f^ic^"
