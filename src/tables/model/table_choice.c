@@ -230,20 +230,19 @@ choose_problem(chooser *self)
     const p2pi_column_facts *c = &self->survey.columns[0];
     const size_t distinct = p2pi_facts_distinct(c);
     const bool is_code = !c->has_fraction && distinct <= CLASSES_MAX && 2 * distinct < self->survey.rows;
-    const char *classifier = distinct == 2 ? "logistic" : "softmax";
-    const char *name = distinct == 2 || is_text(self, 0) || is_code ? classifier : "least-squares";
+    const bool is_binary = distinct == 2, has_classes = is_binary || is_text(self, 0) || is_code;
+    const char *classifier = is_binary ? "logistic" : "softmax:lambda=0.001";
 
-    snprintf(self->choice.problem_spec.s, P2P_TEXT_MAX, "%s%s", name,
-             strcmp(name, "softmax") == 0 ? ":lambda=0.001" : "");
+    snprintf(self->choice.problem_spec.s, P2P_TEXT_MAX, "%s", has_classes ? classifier : "least-squares");
     EXPLAIN(self, "label %s has ", p2pi_survey_title(&self->survey, 0).s);
-    if (strcmp(name, "least-squares") == 0)
+    if (!has_classes)
         EXPLAIN(self, "numbers, so the model is linear regression");
     else if (distinct > P2PI_SURVEY_DISTINCT)
         EXPLAIN(self, "many classes, so the model is softmax regression");
     else
-        EXPLAIN(self, "%zu classes, so the model is %s regression", distinct, name);
+        EXPLAIN(self, "%zu classes, so the model is %s regression", distinct, is_binary ? "logistic" : "softmax");
     EXPLAIN(self, "\n");
-    if (strcmp(name, "softmax") == 0 && !is_text(self, 0))
+    if (is_code && !is_binary && !is_text(self, 0))
         EXPLAIN(self, "if these integers are quantities, the problem least-squares fits a linear regression instead, "
                       "and poisson fits counts\n");
 }
