@@ -2,12 +2,10 @@
 #ifndef LOCAL_DATA_H
 #define LOCAL_DATA_H
 
-#include "common/data_file.h"
-
+#include <p2popt/internal/privacy.h>
 #include <p2popt/unstable/spec_traits.h>
 
 #include <stdbool.h>
-#include <string.h>
 
 /** Returns true if the `shard` setting is "own", with or without options. */
 static inline bool
@@ -20,9 +18,7 @@ has_local_data(const p2p_swarm *swarm)
 static inline bool
 shares_user_file(const p2p_swarm *swarm)
 {
-    const char *data = p2p_swarm_get(swarm, "data");
-
-    return p2p_swarm_size(swarm) > 1 && !has_local_data(swarm) && *data != '\0' && data_file_sample(data) == NULL;
+    return p2p_swarm_size(swarm) > 1 && p2p_swarm_shares_user_file(swarm);
 }
 
 #endif

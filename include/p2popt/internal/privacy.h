@@ -26,6 +26,9 @@
 extern "C" {
 #endif
 
+/** Return whether the settings declare that all nodes share a data file other than a bundled sample. */
+P2P_API int p2p_swarm_shares_user_file(const p2p_swarm *swarm);
+
 /** The result of p2p_node_disclose. The caller must set `size`. */
 typedef struct {
     size_t size;        /* sizeof(p2p_disclosure) */
