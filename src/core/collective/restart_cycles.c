@@ -61,6 +61,12 @@ p2pi_restart_cycles_hear(const p2p_collective *c, size_t neighbour)
     cycles[neighbour].of_member = cycle;
 }
 
+/*
+ * The sender's counterpart of p2pi_restart_cycles_hear. When stragglers are skipped, neighbours receive different
+ * messages, so this node tracks each neighbour's copy of its reference (at_neighbours) and the cycle of that copy
+ * (of_own_copy). The neighbour resets its copy at the first message of a new cycle, so this node must do the same
+ * before it encodes that message.
+ */
 void
 p2pi_restart_cycles_tell(const p2p_collective *c, size_t neighbour)
 {
@@ -72,6 +78,7 @@ p2pi_restart_cycles_tell(const p2p_collective *c, size_t neighbour)
     g->cycles[neighbour].of_own_copy = p2pi_group_cycle(g);
 }
 
+/* Returns true if both references of the edge belong to this node's current cycle, or if there are no cycles. */
 bool
 p2pi_restart_cycles_agree(const p2pi_comm *comm, size_t neighbour)
 {

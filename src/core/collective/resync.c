@@ -208,7 +208,7 @@ p2pi_resync_restore(p2pi_comm *comm, size_t neighbour, p2pi_reader *shared)
             p2pi_hold_agree(comm, s, neighbour, v);
         if (s->kind == P2PI_STATE_DOWNLINKS)
             reset_downlink(comm, s, neighbour);
-        if (s->at_neighbours != NULL)
+        if (s->at_neighbours != NULL) /* tracks the neighbour's copy of this node's reference */
             p2p_vec_copy(p2pi_state_at(s->at_neighbours, neighbour), p2p_view_of(s->first));
     }
     p2pi_restart_cycles_restore(comm, neighbour, read_cycle(comm, shared));

@@ -51,6 +51,7 @@ personalise(const scafflix *self, const p2p_context *m, p2p_vec z)
  * Computational Mathematics 15, 2015)
  */
 
+/* Returns the point at which the local solver needs its next full gradient, or an empty view if alpha = 1. */
 static p2p_view
 solver_point(void *instance, p2p_context *m)
 {

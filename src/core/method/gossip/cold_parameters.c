@@ -154,6 +154,7 @@ p2pi_dyna_cold_parameters(p2pi_cold *self, p2p_context *m, unsigned *flags)
 }
 
 /*
+ * Returns the point at which p2pi_cold_initial needs a gradient, or an empty view if it needs none.
  * The first range needs the gradient at x_0 over all samples, even if the step size needs no search.
  * Test: the_first_range_does_not_depend_on_a_minibatch.
  */

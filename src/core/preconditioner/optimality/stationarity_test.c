@@ -148,7 +148,11 @@ least_curvature(const p2pi_stationarity_test *self, const p2pi_measurement *m, c
     return bend > 0 ? fmin(bend / pow(distance(self, m->x, last->origin), 2), fmin(rate * rate, 1)) : 0;
 }
 
-/* A matrix concentrates the noise in the flat directions. Otherwise each direction has an equal share of it. */
+/*
+ * Returns the residual below which gradient errors would determine the step. It is based on the nodes' mean gradient
+ * error in the preconditioned norm. A preconditioner with a matrix concentrates that error in the flat directions, so
+ * all of it counts. Otherwise each of the dim directions has an equal share, 1 / sqrt(dim) of the norm.
+ */
 double
 p2pi_stationarity_noise(const p2pi_measurement *m, const p2pi_precond *next)
 {
