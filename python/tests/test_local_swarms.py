@@ -1,4 +1,8 @@
-"""The method admm on the simulated network, against scipy."""
+"""The method admm on the simulated network, against scipy.
+
+With cut=(u, v, from, until), the link u-v loses all messages in these rounds, or node u restarts if v = u.
+A run's `absent` is the set of reported rounds in which a node lacked a neighbour, and `last` is its last round.
+"""
 
 import functools
 
@@ -46,6 +50,10 @@ def test_a_node_that_starts_again_without_its_state_gets_it_from_its_neighbours(
 
 @pytest.mark.parametrize("name", ["power_flow", "mixed"])
 def test_nodes_are_killed_frozen_and_cut_off(name):
+    """The problem is solved although the simulator injects up to 20 random faults.
+
+    The log has only warnings and errors, each prefixed with "node N:", so the assertion shows that there was one.
+    """
     assert "node" in solved(named(name), faults=20).log
 
 

@@ -612,6 +612,8 @@ def test_acold_names_the_schedule_that_it_refuses():
 
 
 def test_adam_and_sgd_refuse_each_other():
+    """Adam keeps second moments and SGD does not. They need extra messages, so the handshake rejects the mixture."""
+
     def node(swarm, rank):
         model = point()
         Optimizer((Adam, SGD)[rank](model, 0.1), model, swarm).connect()

@@ -18,7 +18,9 @@ no_means() {
 }
 check "a model without the means of its columns invents no value for a gap" no_means
 
-# refuses ARGUMENT...
+# This release cannot apply a Cox model, or a model with derived features: dose:years in interaction.json, and
+# log(years) in logarithm.json. Such files look like linear models of the columns, but would give wrong results.
+# refuses ARGUMENT...: the command exits with status 2, and its only output is one line that refers to 0.9.0.
 refuses() {
     "$P2POPT" "$@" >out 2>err
     is $? 2 status && is "$(wc -l <err)" 1 lines && said err "$last" && ! test -s out

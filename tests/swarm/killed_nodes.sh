@@ -64,7 +64,9 @@ check "the eight nodes do not notice" undisturbed
 plan_lines() { for i in 0 1 2 3 4 5 6 7; do json residual <results/node-$i.jsonl >/dev/null || return 1; done; }
 check "each has left its metrics" plan_lines
 
-# lacks_most_rounds FOLDER NODES: far more reports lack a node than have all nodes.
+# lacks_most_rounds FOLDER NODES: far more reports lack a node than have all nodes. Without convergence checks, the
+# result includes a site only if it has computed at least half of the rounds. A run that is stopped after this point
+# therefore has a partial result, and exits with status 1.
 lacks_most_rounds() {
     whole=$(grep -c "\"nodes\":$2" "$1/run.jsonl.part")
     [ "$(wc -l <"$1/run.jsonl.part")" -gt $((2 * whole + 4)) ]
@@ -92,7 +94,8 @@ at_optimum() {
 }
 check "the others reach their own optimum when a node is killed" death
 
-# Every node but one is killed: the last one must not wait for ever.
+# Every node but one is killed: the last one must not wait for ever. The run is stopped at once, so the killed sites
+# have computed enough of its rounds to count, and the status is 0.
 last_one() {
     "$P2POPT" run --nodes 4 --method cold --problem logistic:lambda=1e-2 --data sample:heart --rounds 100000000 --tolerance 0 \
         --report-every 20 --round-timeout 60 --output last >last.out 2>last.err &
@@ -118,6 +121,7 @@ star_loses() {
     wait_for 60 test -s star$1/run.jsonl.part || return 1
     kill -KILL "$(cut -d ' ' -f $1 /proc/$pid/task/$pid/children)"
 }
+# The rounds continue without the worker. The run writes a solution, but its status is 1 because it lacks that site.
 without_worker() {
     star_loses 4 || return 1
     wait_for 120 lacks_most_rounds star4 5 || return 1

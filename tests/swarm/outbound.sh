@@ -1,6 +1,10 @@
 #!/bin/sh
 # Nodes that accept no connections, with real proxies and a real relay. Sites 0, 1 and 3 are behind NAT, and rN is the
 # router of site N. Site 2 can get out only through $http_gate, which allows only port 443, or $socks_gate.
+#
+# `describe` configures a new swarm of three sites, and a test without it continues with the running one. `together`
+# waits until all three exchange messages, and `succeeds` stops them and compares their results with a run without
+# faults.
 . "$SRCDIR/tests/lib/swarm_lib.sh"
 . "$SRCDIR/tests/lib/sites_lib.sh"
 . "$SRCDIR/tests/lib/outbound_lib.sh"
@@ -45,6 +49,7 @@ check "a dead relay gives one line" dead_relay
 relay_starts() { start_relay && together; }
 check "two sites behind NAT and one behind a proxy meet at the relay" relay_starts
 
+# All edges pass through the relay, so site 0 loses both neighbours. The sites must reconnect by themselves.
 relay_restarts() { stop_relay && logs 0 'no neighbour is left' && start_relay && together; }
 check "the swarm survives a restart of the relay" relay_restarts
 

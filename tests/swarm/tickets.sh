@@ -3,7 +3,7 @@
 #
 # A ticket is a single-use invitation. `ticket N` waits for the Nth one that the inviter prints. The inviter replaces
 # the ticket of a guest that drops out, so N can exceed the number of guests. `scene` starts afresh in a new folder,
-# and a test without it continues the previous meeting.
+# and a test without it continues the previous meeting. `together` waits until all three sites exchange messages.
 . "$SRCDIR/tests/lib/swarm_lib.sh"
 . "$SRCDIR/tests/lib/sites_lib.sh"
 . "$SRCDIR/tests/lib/meeting_lib.sh"

@@ -116,6 +116,8 @@ check "the tests find a package that was installed after the demo" "$status $las
 check "CI prints the seconds of the demo, of the builds and of each check" \
     "$(echo "$said" | sed -n 's/^== \([^:]*\):.* [0-9]\{1,3\} s$/\1/p' | paste -s -d ,)" \
     "make all,tools/setup demo,make all,quick,tools/setup check,make test-programs,quick,long,untrusted,lint,abi"
+# Each build and check adds an entry to $done, with its build folder, so repeated work would appear twice. `id`
+# reports root here, so .ci/run must run the quick suites as nobody (65534), to show that they need no privileges.
 work_of_ci="build gcc,build sanitize,check-abi gcc,check-long gcc,check-quick gcc as 65534,check-untrusted sanitize,lint"
 check "CI repeats no work, and runs only the quick suites without privileges" "$done" "$work_of_ci"
 check "the build shows its progress" "$(echo "$said" | grep ' files)$' | paste -s -d , | tr -s ' ')" \

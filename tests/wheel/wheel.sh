@@ -35,7 +35,7 @@ make_system() {
     done
     chmod -R a+rX "$root"
 }
-# as_guest SCRIPT: the mounts end with their namespace.
+# as_guest SCRIPT: run it in $root as the user nobody (65534). The mounts end with their namespace.
 as_guest() {
     unshare --mount sh -ec 'mount -t proc proc "$0/proc"; mount --rbind /dev "$0/dev"; mount --bind -o ro "$1" "$0$1"
         exec env -i HOME=/guest PATH="/guest/new/bin:$1/bin" OMP_NUM_THREADS=1 \

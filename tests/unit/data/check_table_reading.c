@@ -22,7 +22,9 @@ report_of(const p2p_data *data)
 static const struct {
     /*
      * The reader's options, the file, the expected rows as "label:feature,feature", and a part of the expected
-     * report. A text column becomes one indicator feature per level, in alphabetical order.
+     * report. A text column becomes one indicator feature per level, in alphabetical order. By default, the labels
+     * come from a column with a name such as "target", else from the last if it has text and the first does not, and
+     * else from the first.
      */
     const char *options, *text, *rows, *report;
 } tables[] = {
@@ -149,6 +151,7 @@ START_TEST(wrong_tables_are_refused)
 }
 END_TEST
 
+/* The reader takes the labels from `town`, because the last column has text and the first does not. */
 START_TEST(a_regression_refuses_text_labels)
 {
     p2p_data *data = read_data(write_table("", "price,town\n1.5,Ulm\n2.5,Hof\n"));
