@@ -25,6 +25,10 @@ narrow(const p2pi_codec *c, p2pi_real real)
     return changed;
 }
 
+/*
+ * Rewrite the spec to send unquantised values in the layers' 16-bit format, if they all have the same one. If their
+ * formats differ, identity becomes layers(identity), which narrows each layer separately.
+ */
 p2p_status
 p2pi_narrow_spec(p2pi_layers layers, char *spec, size_t cap)
 {

@@ -4,7 +4,8 @@
  *
  *     V = x + e,   P Q' approximates V,   e = V - P Q'
  *
- * The member v holds V during a call, and e between calls. A "whole" message carries V itself.
+ * The member v holds V during a call, and e between calls. A "whole" message carries V itself. powersgd+ and
+ * greedylore send one every tau rounds for a "refresh", which recomputes their basis from the singular vectors of V.
  */
 #include "catalogue/compressors/linear/low_rank.h"
 
@@ -202,6 +203,7 @@ encode_factors(p2pi_low_rank *self, const p2p_env *env, uint8_t *buf, size_t *le
     return P2P_OK;
 }
 
+/* Send V itself. The message is decoded again, so that e becomes the rounding error of the wire format. */
 static p2p_status
 encode_whole(p2pi_low_rank *self, const p2p_env *env, uint8_t *buf, size_t *len)
 {

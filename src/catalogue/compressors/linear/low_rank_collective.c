@@ -80,7 +80,7 @@ subtract_own(p2pi_low_rank *self, const p2p_env *env, p2p_vec y)
     p2pi_low_rank_subtract(self, of_p ? self->mine : self->p, of_p ? self->q : self->mine, y);
 }
 
-/* V is the mean. */
+/* V is the mean, so a compressor that recomputes its basis from it (a refresh) gets the same one at all nodes. */
 static void
 finish_whole(p2pi_low_rank *self, const p2p_env *env, p2p_vec y, p2p_vec residual)
 {

@@ -119,6 +119,10 @@ fit_operand(const p2pi_codec *c, const p2pi_layer_table *table, size_t i, char *
     return P2P_OK;
 }
 
+/*
+ * Open the compressor of layer i. If it is a layer of the problem that the application stores in a 16-bit format, the
+ * spec is first "narrowed", so that unquantised values are sent in that format too.
+ */
 static p2p_status
 open_layer(layering *w, p2pi_codec *c, size_t i, p2pi_arena *arena)
 {

@@ -1,4 +1,9 @@
-/* Finds the weight of admm_penalty.h by solving the local problem once for each power of ten. */
+/*
+ * Chooses ADMM's initial penalty to match the units of the problem (admm_penalty.h). The local problem minimises the
+ * node's cost plus a quadratic term of weight w that pulls x towards a target t. As w decreases, the solution moves
+ * from the target to the node's own optimum. It moves fastest where w is about the curvature of the cost, and the
+ * search finds that w by solving the problem once for each power of ten.
+ */
 #include "core/method/gossip/admm_penalty.h"
 
 #include <math.h>

@@ -1,5 +1,6 @@
 /*
- * The secant estimate of measured_mu.h, computed in cache-sized blocks.
+ * Estimates the strong convexity constant mu, on which the optimal momentum depends, during the run (measured_mu.h).
+ * The secants are computed in cache-sized blocks.
  *
  * q estimates step * mu from the curvature (x - X)'(g - G) / |x - X|^2, where X and G are exponential moving
  * averages of the iterate x and its gradient g.

@@ -1,5 +1,5 @@
 /*
- * The tests for growth and for oscillation of safeguard.h.
+ * Keeps acold's momentum stable by doubling the damping whenever a node's iterates grow or oscillate (safeguard.h).
  *
  * `move` is the change of x in this round, and `push` is the part of it that is due to momentum. The "force" is the
  * remainder per unit of step size, |move - push| / step.
