@@ -132,7 +132,9 @@ def test_a_huge_condition_number_excuses_no_error():
 
 
 def test_a_large_problem_finds_a_solution_at_0():
-    """The two gradients add up to 4 x, so the solution is exactly 0."""
+    """The two gradients add up to 4 x, so the solution is exactly 0. Above 512 variables, no dense Hessian is
+    measured just for the verdict, which is therefore only "stationary".
+    """
     a = np.random.default_rng(0).normal(size=520)
     swarm = {"rounds": 300, "tolerance": "auto"}
     x, node = run(lambda x, rank, _: x - a if rank else 3 * (x + a / 3), np.cos(np.arange(520)), swarm)

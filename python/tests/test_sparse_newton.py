@@ -2,6 +2,9 @@
 
 In an attempt, the nodes find the sparsity pattern and measure the matrix, and the root of the convergence checks
 takes Newton steps. All nodes then restart from its result.
+
+Most dimensions are chosen to exceed a limit of the library. Above 1024 variables, an easy problem gets no attempt
+just to confirm its verdict. Above 2048, the preconditioner cannot have a dense Hessian.
 """
 
 import numpy as np
@@ -79,6 +82,12 @@ def test_a_transport_problem_agrees_with_highs():
 
 @pytest.mark.parametrize("variation", ["noise", "float32", "contacts", "faint dense term"])
 def test_the_pattern_of_an_awkward_operator_is_found(variation):
+    """The pattern is found by moving some entries of x and noting which rows of the force change.
+
+    Noise and a faint dense term change every row, so the matrix looks full. With float32, the shortest moves are lost
+    in rounding, and the solution is less accurate. A contact couples two entries only while its gap is closed, so the
+    pattern depends on x. In each case, the run must reach the planted solution with a Newton restart.
+    """
     (A, best), rng = springs(1300, 1e-4), np.random.default_rng(0)
     eye, single, gaps = sparse.eye(1300).tocsr(), A.astype("f"), rng.uniform(0, 0.5, 300)
     pairs = eye[rng.integers(1300, size=300)] - eye[rng.integers(1300, size=300)]

@@ -114,6 +114,7 @@ pause_for(trainer *self, double seconds)
     ck_ok(p2p_simulator_wake(simulator, (size_t)(self - trainers), self->resumes_at));
 }
 
+/* The second layer only pads the messages, so that each is split into two separately sent parts (pages). */
 static p2p_status
 open_averager(trainer *self)
 {

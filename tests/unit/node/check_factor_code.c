@@ -70,6 +70,11 @@ START_TEST(the_rounding_error_does_not_grow_with_the_condition_number)
 }
 END_TEST
 
+/*
+ * The rows of the triangle are (1, -1e-9, 2^-10), (1, 0) and (2 - 1e-9). The entry -1e-9 must not be rounded to -0,
+ * which the code cannot represent. The last diagonal entry must not be rounded up to 2, because that would double its
+ * column's grid spacing to 2^-9, and leave the entry 2^-10 off the grid.
+ */
 START_TEST(entries_just_below_0_or_a_power_of_2_are_encoded)
 {
     double factor[] = { 1, -1e-9, 0x1p-10, 1, 0, 2 - 1e-9 };
