@@ -1,4 +1,8 @@
-/* p2popt compress: measures compressors on a vector, and encodes or decodes frames. */
+/*
+ * p2popt compress: measures compressors on a vector, and encodes or decodes frames.
+ *
+ * A *lean* message omits what the configuration implies, whereas a *frame* is self-describing.
+ */
 #include "codec/compress_measure.h"
 #include "codec/compress_report.h"
 #include "codec/compress_vector.h"

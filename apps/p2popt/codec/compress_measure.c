@@ -1,4 +1,8 @@
-/* Measures a compressor on one vector: message size, error compared with its declared constants, and speed. */
+/*
+ * Measures a compressor on one vector: message size, error compared with its declared constants, and speed.
+ *
+ * A *lean* message omits what the configuration implies, whereas a *frame* is self-describing.
+ */
 #include "codec/compress_measure.h"
 
 #include "common/command.h"

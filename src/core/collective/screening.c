@@ -1,6 +1,8 @@
 /*
  * Applies the swarm's aggregator R to the vectors of a node and its neighbours (the *members*), which is called
  * screening. If too few vectors remain, the result is the node's own.
+ *
+ * The members of a group are numbered: 0 to degree - 1 are the neighbours, and `degree` is this node itself.
  */
 #include "core/collective/screening.h"
 

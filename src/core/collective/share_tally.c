@@ -1,6 +1,8 @@
 /*
  * Accumulates each group member's *share*, the coefficient that the aggregator gave to its vector. Round k counts
  * k + 1 times, because early rounds matter little for the final model.
+ *
+ * The members of a group are numbered: 0 to degree - 1 are the neighbours, and `degree` is this node itself.
  */
 #include "core/collective/share_tally.h"
 

@@ -1,6 +1,8 @@
 /*
  * Helpers shared by the schemes: their options, properties and vectors, and calls to a codec or to the one that it
  * wraps (operand.h).
+ *
+ * A *lean* message omits what the configuration implies, whereas a *frame* is self-describing.
  */
 #include "core/compress/operand.h"
 

@@ -1,4 +1,8 @@
-/* Measures or estimates the length of each step, and applies the test of divergence.h. */
+/*
+ * Detects divergence from the step lengths m_k = ||x_{k+1} - x_k|| of one node. A run has diverged if a step is far
+ * longer than both the shortest so far and the scale of the problem. For long vectors, m_k is estimated from a sample
+ * of the entries, and only in some rounds. See divergence.h.
+ */
 #include "core/engine/divergence.h"
 
 #include "core/base/numeric/vector_entry.h"

@@ -1,3 +1,4 @@
+/* Stands in for the YAML parser in builds without libyaml, and reports that it was left out. */
 #include "core/swarm/swarm_yaml.h"
 
 #include "core/base/left_out.h"

@@ -1,3 +1,4 @@
+/* Parses the transport spec "sim:..." into the properties of the simulated links. */
 #include "core/base/host.h"
 #include "core/base/sized.h"
 

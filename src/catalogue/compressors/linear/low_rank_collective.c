@@ -1,6 +1,9 @@
 /*
  * All-reduce for low-rank compressors. Each stage sums real numbers, so that the resulting factors approximate the
  * mean of the nodes' matrices.
+ *
+ * A node's matrix V is its input plus the error feedback, and is approximated by the product P Q' of two thin
+ * factors.
  */
 #include "catalogue/compressors/linear/low_rank.h"
 

@@ -1,4 +1,8 @@
-/* Products of matrices and factors. They are computed in the element type, whereas factors are stored as doubles. */
+/*
+ * Matrix products for the low-rank compressors, which approximate a rows x cols matrix V by P Q'. V (self->v) is the
+ * input plus the error feedback, stored row by row, and the thin factors P and Q are stored column by column.
+ * Products are computed in the element type, whereas factors are stored as doubles.
+ */
 #include "catalogue/compressors/linear/low_rank.h"
 
 #include "core/base/dense/dense.h"
@@ -15,7 +19,10 @@ converted(const p2pi_low_rank *self, const double *factor, size_t n, void *memor
     return v;
 }
 
-/* Q has the magnitude of V, so V Q could leave the range of floats. The factor is scaled by a power of two. */
+/*
+ * Compute out = V factor, or V' factor if transposed. The factor may have the magnitude of V, so the product could
+ * leave the range of floats. In single precision, it is therefore scaled by a power of two first.
+ */
 void
 p2pi_low_rank_times(const p2pi_low_rank *self, bool transposed, const double *factor, size_t columns, double *out)
 {

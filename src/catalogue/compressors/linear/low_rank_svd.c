@@ -1,4 +1,8 @@
-/* Singular value decomposition with a sign convention that removes the sign ambiguity of the singular vectors. */
+/*
+ * Singular value decomposition with a sign convention that removes the sign ambiguity of the singular vectors.
+ *
+ * The matrix V is the input of a low-rank compressor plus its error feedback.
+ */
 #include "catalogue/compressors/linear/low_rank.h"
 
 #include "core/base/dense/dense.h"

@@ -2,6 +2,8 @@
  * All-reduce of encoded messages on a complete graph, a star or a ring. The compressor prescribes *phases*, each of
  * which computes a sum, a maximum or a minimum, or broadcasts the bytes of one node, the *leader*. A node that
  * notices an incomplete sum abandons it, and sends empty messages in the remaining hops. See all_reduce.h.
+ *
+ * The members of a group are numbered: 0 to degree - 1 are the neighbours, and `degree` is this node itself.
  */
 #include "core/collective/reduce/all_reduce.h"
 
@@ -125,6 +127,10 @@ is_usable(const reduction *self, size_t len)
     return len > 0 && (g->graph != P2PI_RING || (len == self->phases[self->phase].bytes + 1) == g->cut);
 }
 
+/*
+ * Returns true if a member contributes to the sum: a neighbour if its message has arrived and is usable, and this
+ * node unless it is the root of a star and has no more data.
+ */
 static bool
 has_summand(const reduction *self, size_t member)
 {

@@ -1,6 +1,8 @@
 /*
  * Lets a root forward (*relay*) the sparse messages of all nodes when their mean would be longer. Each node then
  * computes the mean itself. See relayed_mean.h.
+ *
+ * The members of a group are numbered: 0 to degree - 1 are the neighbours, and `degree` is this node itself.
  */
 #include "core/collective/reduce/relayed_mean.h"
 

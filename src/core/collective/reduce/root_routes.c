@@ -1,6 +1,8 @@
 /*
  * Gather, broadcast and all-reduce through a *root*, which acts as a parameter server for the *workers*. The root of
  * a star is node 0. On a complete graph every node is a root, and computes the broadcast message itself.
+ *
+ * The members of a group are numbered: 0 to degree - 1 are the neighbours, and `degree` is this node itself.
  */
 #include "core/collective/reduce/root_routes.h"
 

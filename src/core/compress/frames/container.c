@@ -1,4 +1,8 @@
-/* Concatenates several messages, such as those of a vector's layers or of successive compressors (container.h). */
+/*
+ * Concatenates several messages, such as those of a vector's layers or of successive compressors (container.h).
+ *
+ * A *lean* message omits what the configuration implies, whereas a *frame* is self-describing.
+ */
 #include "core/compress/frames/container.h"
 
 #include "core/base/varint.h"

@@ -1,4 +1,7 @@
-/* The portable kernels of top_collect.h, and run-time selection of a faster one. */
+/*
+ * Collects the large-magnitude entries of a vector in one pass. Magnitudes are compared as bit patterns with the sign
+ * cleared. This file has the portable kernels, and selects a faster one at run time if the processor supports it.
+ */
 #include "core/compress/kernels/top_collect.h"
 
 #include "core/base/numeric/processor.h"

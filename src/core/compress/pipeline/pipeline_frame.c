@@ -1,6 +1,7 @@
 /*
- * The self-describing frame of a pipeline: a header, then the lean message with its implicit parameters made
- * explicit.
+ * The self-describing frame of a *pipeline*, which is a sparsifier, a quantiser, or one followed by the other. The
+ * *lean* message that nodes exchange omits what the configuration implies. A frame has a header, and then the lean
+ * message with these parameters made explicit.
  *
  *     varint np, np parameters; varint ns, ns scales; varint n; index section; value section or reals
  */

@@ -1,4 +1,10 @@
-/* The over-relaxed ADMM updates, residuals and penalty adaptation of couplings.h. */
+/*
+ * Over-relaxed ADMM for *couplings*, which are constraints a = b between the entry `own` at this end of an edge and
+ * the entry `other` at the far end. Each has a consensus value z and a multiplier u, and adds u (a - z) + rho (a -
+ * z)^2 / 2 to this end's augmented Lagrangian. The couplings of a set share the adaptive penalty rho.
+ *
+ * Indices and counts are doubles because the structs live in a checkpointed vector. See couplings.h.
+ */
 #include "core/method/gossip/couplings.h"
 
 #include <math.h>
@@ -43,6 +49,9 @@ p2pi_couplings_are_empty(const p2pi_couplings *self)
     return true;
 }
 
+/*
+ * Add the couplings' terms to the local subproblem, which has weights[k] a^2 / 2 - sums[k] a for its entry a = x[k].
+ */
 void
 p2pi_couplings_add(const p2pi_couplings *self, double *weights, double *sums)
 {

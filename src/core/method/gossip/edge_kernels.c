@@ -1,4 +1,4 @@
-/* Instantiates the kernel of edge_kernels.h for floats and doubles. */
+/* Instantiates the vectorised per-edge dual update of edge_kernels.h for floats and doubles. */
 #include "core/method/gossip/edge_kernels.h"
 
 #include "core/base/numeric/clones.h"

@@ -1,4 +1,8 @@
-/* Measures the compression error, decides on a random rotation, and applies the formulas of error_gains.h. */
+/*
+ * Chooses the gains of acold and cold-vi from the relative squared error w of the compressor. A message's error
+ * returns in later messages, so a larger w needs slower updates to remain stable. The rule assumes an unbiased error,
+ * and this file also measures w and decides whether to apply a random rotation first. error_gains.h has the formulas.
+ */
 #include "core/method/gossip/error_gains.h"
 
 #include "core/base/spec.h"

@@ -26,6 +26,7 @@ p2pi_broken_edges_update(p2pi_broken_edges *self, const uint32_t *reached)
             self->list[k] = self->list[--self->count];
 }
 
+/* Returns true if the node is an end of a listed edge, in which case the result may lack its data. */
 bool
 p2pi_broken_edges_touch(const p2pi_broken_edges *self, uint32_t rank)
 {
