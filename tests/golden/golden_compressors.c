@@ -1,4 +1,8 @@
-/* Compressors: plain cases, sequences of those with memory, malformed messages, refused inputs. */
+/*
+ * Compressors: plain cases, sequences of those with memory, malformed messages, refused inputs.
+ *
+ * A *lean* message omits what the configuration implies, whereas a *frame* is self-describing.
+ */
 #include "golden.h"
 
 #include "core/base/text.h"

@@ -218,6 +218,11 @@ START_TEST(a_past_outage_does_not_prevent_a_standby)
 }
 END_TEST
 
+/*
+ * The run is cut short while link 2-3 is on standby, and resumes from a checkpoint of that period with standby
+ * switched off. Both ends must then take the link back without counting a failure. The link cannot go on standby
+ * again, so had_standby shows that the nodes remember the first run.
+ */
 START_TEST(a_checkpoint_from_a_standby_is_complete)
 {
     char folder[FOLDER_MAX];

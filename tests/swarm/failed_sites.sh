@@ -122,7 +122,10 @@ ends $pid0 60
 tolerated() { is "$status" 0 status && said 0.out "partial" "the result includes 3 of 4 sites, and lacks node 3"; }
 check "a robust aggregator names a failed site, and tolerates it" tolerated
 
-# In the cube, only the nodes 1, 2 and 7 are neighbours of node 3.
+# In the cube, only the nodes 1, 2 and 7 are neighbours of node 3. With f = 1, a node believes that an edge has failed
+# only if one of its ends or two neighbours say so. Node 0 hears of the edge 3-7, and node 5 of the edge 2-3, only
+# through node 4, so neither can conclude that node 3 is unreachable. They do receive a notice that it is missing, but
+# an attacker could have forged that, so they list the site as "unconfirmed".
 ends $pid1 60
 ends $pid2 60
 "$P2POPT" init --nodes 8 --method robust-gossip --aggregator trimmed-mean:f=1 --output cube --topology hypercube \

@@ -103,6 +103,8 @@ faults() {
 check "a trial ends at its goal after nodes have rejoined" faults
 check "an inexact method gets a smaller step size" tune --nodes 4 --problem quadratic --topology directed-ring \
     --method sgp --gap 1e-2 --rounds 1000
+# At this rate, one message with 2000 entries takes longer than the default round-timeout of 10 s. tune repeats a
+# trial that fails in this way with a fixed timeout of 600 s, which the printed command must then include.
 patient() {
     for graph in complete star; do
         best latency=0.1,line=1000 --nodes 3 --problem quadratic:dim=2000 --topology $graph --method gd --trials 2 \

@@ -508,7 +508,11 @@ START_TEST(a_false_vote_provokes_few_copies)
 }
 END_TEST
 
-/* Node 3 never votes. The votes get two timeouts. */
+/*
+ * Node 3 posts its input, but nothing in the exchanges (rounds of the agreement) that follow. Exchange k waits for k
+ * + 1 timeouts, so the first ends after 2 s. A node that has missed an exchange is not awaited again, so all later
+ * ones end at once.
+ */
 START_TEST(a_silent_node_delays_only_one_exchange)
 {
     begin_inputs();
