@@ -77,17 +77,21 @@ of_failures() {
     "$P2POPT" run --nodes 6 --data sample:heart --method cold --search no --rounds 600 --tolerance 0 --report-every 1 --allow-missing \
         --transport sim:latency=0.02,churn=1,churn-every=10,churn-for=10 --output churn --json >churn.json 2>err || return 1
     set -- $(sed -n 's/.*_round": \([0-9]*\).*/\1/p' churn.json) # the nodes notice an event within 3 rounds
-    plot run churn && said plot.svg '>failure<' '>return<' && marks &&
-        marks | awk "{ exit !(NF == 4 && \$1 \$3 == \"failurereturn\" && (\$2 - $1)^2 <= 9 && (\$4 - $2)^2 <= 9) }" &&
-        plot run && is "$(marks)" "" "marks without a failure"
+    plot run churn || return 1
+    said plot.svg '>failure<' '>return<' || return 1
+    marks || return 1
+    marks | awk "{ exit !(NF == 4 && \$1 \$3 == \"failurereturn\" && (\$2 - $1)^2 <= 9 && (\$4 - $2)^2 <= 9) }" || return 1
+    plot run || return 1
+    is "$(marks)" "" "marks without a failure"
 }
 check "the marks of a curve are the rounds of the failure and of the return" of_failures
 
 of_compressors() {
-    "$P2POPT" compress --compare --json --dim 1000 --seconds 0 topk:k=1% identity topk:k=50% topk:k=9%+qinf:bits=4 >compared &&
-        plot - <compared 2>err && said err '"identity": the logarithmic axis omits 1 of 1' &&
-        is "$(titles)" "topk topk+qinf" curves && is "$(series 0 | wc -l)" 2 points &&
-        plot compared --log none && is "$(series 1)" "64.008 0 0 0" "identity: 1000 doubles and one byte"
+    "$P2POPT" compress --compare --json --dim 1000 --seconds 0 topk:k=1% identity topk:k=50% topk:k=9%+qinf:bits=4 >compared || return 1
+    plot - <compared 2>err && said err '"identity": the logarithmic axis omits 1 of 1' || return 1
+    is "$(titles)" "topk topk+qinf" curves || return 1
+    is "$(series 0 | wc -l)" 2 points || return 1
+    plot compared --log none && is "$(series 1)" "64.008 0 0 0" "identity: 1000 doubles and one byte"
 }
 check "compressors form a curve for each family" of_compressors
 

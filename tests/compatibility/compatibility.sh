@@ -29,12 +29,12 @@ record() {
             print 40 + i * 7 % 23 "," (i == 4 ? "NA" : i * 5 % 7) "," (i % 2 ? "east" : "west") "," (i % 3 ? "no" : "yes")
     }' >table.csv
     common="--data csv:label=ill,missing=mean,scale=standard:table.csv --problem logistic:lambda=0.1 --search no"
-    record_swarm sites table.csv --label ill --nodes 3 &&
-        record_swarm gossip $common --nodes 3 --topology path --method cold --compressor qinf:bits=4 &&
-        record_swarm hub $common --nodes 2 --topology star --method ef21 --compressor topk:k=2 --batch 4 --seed 7 &&
-        cp "$work/sites/node-0.cert" "$work/sites/node-0.cert_secret" . &&
-        "$P2POPT" solve table.csv --label ill --output "$work/fit" >/dev/null && cp "$work/fit/model.json" . &&
-        "$P2POPT" predict --model model.json table.csv --output predictions.csv
+    record_swarm sites table.csv --label ill --nodes 3 || return 1
+    record_swarm gossip $common --nodes 3 --topology path --method cold --compressor qinf:bits=4 || return 1
+    record_swarm hub $common --nodes 2 --topology star --method ef21 --compressor topk:k=2 --batch 4 --seed 7 || return 1
+    cp "$work/sites/node-0.cert" "$work/sites/node-0.cert_secret" . || return 1
+    "$P2POPT" solve table.csv --label ill --output "$work/fit" >/dev/null && cp "$work/fit/model.json" . || return 1
+    "$P2POPT" predict --model model.json table.csv --output predictions.csv
 }
 
 if [ "$1" = --record ]; then

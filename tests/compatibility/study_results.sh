@@ -34,19 +34,25 @@ results() {
         echo term,estimate,standard_error,low,high,statistic,p_value >old/coefficients.csv
 }
 replaces() {
-    results && ! "$P2POPT" "$@" --output old 2>err && said err --force && cmp old/model.json "$studies/rate.json" &&
-        "$P2POPT" "$@" --output old --force >out 2>err && said err old/study.json "$last" && ! grep -r p_value old
+    results || return 1
+    ! "$P2POPT" "$@" --output old 2>err && said err --force || return 1
+    cmp old/model.json "$studies/rate.json" || return 1
+    "$P2POPT" "$@" --output old --force >out 2>err && said err old/study.json "$last" || return 1
+    ! grep -r p_value old
 }
 check "solve replaces a study's model only with --force, and points out its other files" replaces \
     solve csv:use=dose:trial.csv --label ill
 check "and so does a run whose model has no coefficient table" replaces \
     run csv:use=dose:trial.csv --label ill --problem svm --transport sim
 moves() {
-    results && "$P2POPT" init --nodes 1 --data sample:heart --rounds 3 --tolerance 0 --output site >out 2>err &&
-        sed -i 's|tcp://127.0.0.1:|ipc://|' site/swarm.yaml &&
-        "$P2POPT" node --swarm site/swarm.yaml --rank 0 --key site/node-0.cert_secret --output old >out 2>err &&
-        cmp old/earlier-1/model.json "$studies/rate.json" && said old/earlier-1/coefficients.csv p_value &&
-        ! test -e old/coefficients.csv && said err old/study.json "$last"
+    results || return 1
+    "$P2POPT" init --nodes 1 --data sample:heart --rounds 3 --tolerance 0 --output site >out 2>err || return 1
+    sed -i 's|tcp://127.0.0.1:|ipc://|' site/swarm.yaml || return 1
+    "$P2POPT" node --swarm site/swarm.yaml --rank 0 --key site/node-0.cert_secret --output old >out 2>err || return 1
+    cmp old/earlier-1/model.json "$studies/rate.json" || return 1
+    said old/earlier-1/coefficients.csv p_value || return 1
+    ! test -e old/coefficients.csv || return 1
+    said err old/study.json "$last"
 }
 check "a node moves it aside, together with its coefficients" moves
 plan

@@ -77,10 +77,16 @@ requeued() {
 check "a requeued job resumes from the round at which it has stopped" requeued
 
 cancelled() {
-    scancel "$job" && ended CANCELLED && last=$(rounds_in job.log 'stopped after') && [ "$last" -gt "$first" ] &&
-        submit $crawl --rounds $((last + 50)) --tolerance 0 && ended COMPLETED && logs "resuming from round $last\$" &&
-        timeout 180 srun --mpi=pmix -N 3 p2popt node 'site-{rank}.csv' --label outcome $crawl --rounds $((last + 50)) --tolerance 0 \
-            --output whole >whole.log 2>&1 && same_results model whole
+    scancel "$job" || return 1
+    ended CANCELLED || return 1
+    last=$(rounds_in job.log 'stopped after') || return 1
+    [ "$last" -gt "$first" ] || return 1
+    submit $crawl --rounds $((last + 50)) --tolerance 0 || return 1
+    ended COMPLETED || return 1
+    logs "resuming from round $last\$" || return 1
+    timeout 180 srun --mpi=pmix -N 3 p2popt node 'site-{rank}.csv' --label outcome $crawl --rounds $((last + 50)) --tolerance 0 \
+        --output whole >whole.log 2>&1 || return 1
+    same_results model whole
 }
 check "a cancelled job resumes, and has the bytes of a run without interruptions" cancelled
 plan

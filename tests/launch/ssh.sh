@@ -37,6 +37,18 @@ start_tunnel() {
 }
 rounds_together() { grep -c '1 of 1 neighbours' 0.log; }
 has_more() { [ "$(rounds_together)" -gt "$1" ]; }
+tunnel_breaks() {
+    start_tunnel && wait_for 120 has_more 1 || return 1
+    kill "$(cat tunnel.pid)" && wait_for 60 grep waiting 0.log
+}
+tunnel_returns() {
+    before=$(rounds_together) || return 1
+    start_tunnel && wait_for 120 has_more $((before + 1))
+}
+both_stop() {
+    p2popt stop control || return 1
+    has_ended_well $first && has_ended_well $second
+}
 # An early timeout is harmless: the nodes rejoin, and only their common rounds count.
 tunnel() {
     enter tunnel && p2popt init --nodes 2 --data sample:heart --method cold $endless --round-timeout 2s --output . >hints 2>&1 ||
@@ -45,9 +57,7 @@ tunnel() {
     first=$!
     on n2 p2popt node --swarm swarm.yaml --rank 1 --key node-1.cert --allow-missing >1.log 2>&1 &
     second=$!
-    start_tunnel && wait_for 120 has_more 1 && kill "$(cat tunnel.pid)" && wait_for 60 grep waiting 0.log &&
-        before=$(rounds_together) && start_tunnel && wait_for 120 has_more $((before + 1)) && p2popt stop control &&
-        has_ended_well $first && has_ended_well $second || { tail -n 5 ./*.log; return 1; }
+    tunnel_breaks && tunnel_returns && both_stop || { tail -n 5 ./*.log; return 1; }
 }
 check "one tunnel carries two nodes, also after its restart" tunnel
 plan

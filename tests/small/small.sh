@@ -63,11 +63,14 @@ has_no_tool() { ! find "$root" -name bin -o -name '*.service' -o -name '*.claim'
 check "no file of the tool is installed" has_no_tool
 
 localises() {
-    mkdir robots && "$SRCDIR/tests/docs/page-checks/extract-code" "$man7/p2popt-build.7" CMakeLists.txt >robots/CMakeLists.txt &&
-        "$SRCDIR/tests/docs/page-checks/extract-code" "$man7/p2popt-coupled.7" examples/localise.c >robots/localise.c &&
-        cmake -S robots -B robots/build -DCMAKE_PREFIX_PATH="${lib%/lib*}" && MAKEFLAGS='' cmake --build robots/build &&
-        env -u LD_LIBRARY_PATH ldd robots/build/localise | grep -F "$root" &&
-        env -u LD_LIBRARY_PATH robots/build/localise >positions && awk -f "$SRCDIR/tests/small/robot_positions.awk" positions
+    mkdir robots || return 1
+    "$SRCDIR/tests/docs/page-checks/extract-code" "$man7/p2popt-build.7" CMakeLists.txt >robots/CMakeLists.txt || return 1
+    "$SRCDIR/tests/docs/page-checks/extract-code" "$man7/p2popt-coupled.7" examples/localise.c >robots/localise.c || return 1
+    cmake -S robots -B robots/build -DCMAKE_PREFIX_PATH="${lib%/lib*}" || return 1
+    MAKEFLAGS='' cmake --build robots/build || return 1
+    env -u LD_LIBRARY_PATH ldd robots/build/localise | grep -F "$root" || return 1
+    env -u LD_LIBRARY_PATH robots/build/localise >positions || return 1
+    awk -f "$SRCDIR/tests/small/robot_positions.awk" positions
 }
 command -v cmake >/dev/null && no_cmake= || no_cmake="no cmake"
 unless "$no_cmake" "a new project from the manual pages finds the least-squares positions of the robots" localises

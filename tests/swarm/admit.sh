@@ -62,9 +62,10 @@ fourth=$pid
 without_2() { keys s/node-0.cert s/node-1.cert "" s/node-3.cert && "$P2POPT" admit "$@" >admit.out; }
 
 removed() {
-    told 3 "^node 3: running" && told 1 "^node 1: running" && told 1 "^2 live" && without_2 node-0 "ipc://$work/node-1" node-3 &&
-        said admit.out "node-0: 3 of 4 nodes have a key" && told 1 "^2 absent .*its key was removed" && told 1 "^0 live" &&
-        goes_on
+    told 3 "^node 3: running" && told 1 "^node 1: running" && told 1 "^2 live" || return 1
+    without_2 node-0 "ipc://$work/node-1" node-3 && said admit.out "node-0: 3 of 4 nodes have a key" || return 1
+    told 1 "^2 absent .*its key was removed" && told 1 "^0 live" || return 1
+    goes_on
 }
 check "a node whose key is taken out is absent, and the others go on" removed
 let_back() {

@@ -76,10 +76,12 @@ small() { "$P2POPT" run --nodes 4 --method cold --problem quadratic --transport 
 # The first run saves a checkpoint with a preconditioner, and fails only because 30 rounds are too few. Tolerance 0
 # switches off the convergence checks, and with them the preconditioner.
 keeps_its_kind() {
-    ! small --checkpoint precond --rounds 30 --tolerance auto &&
-        ! small --checkpoint precond --rounds 60 --tolerance 0 &&
-        said small.err "contains a preconditioner, which requires convergence checks" && small --checkpoint precond &&
-        small --checkpoint plain --rounds 30 --tolerance 0 && ! small --checkpoint plain && said small.err "a run without a preconditioner"
+    ! small --checkpoint precond --rounds 30 --tolerance auto || return 1
+    ! small --checkpoint precond --rounds 60 --tolerance 0 || return 1
+    said small.err "contains a preconditioner, which requires convergence checks" || return 1
+    small --checkpoint precond || return 1
+    small --checkpoint plain --rounds 30 --tolerance 0 || return 1
+    ! small --checkpoint plain && said small.err "a run without a preconditioner"
 }
 check "a small problem resumes as it was saved, with or without a preconditioner" keeps_its_kind
 plan

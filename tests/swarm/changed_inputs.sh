@@ -75,16 +75,23 @@ sites() {
     started=
 }
 new_sites() {
-    rm -rf 0 1 2 && mkdir 0 1 2 && table 1 60 >0/t.csv && table 2 30 >1/t.csv && table 3 16 >2/t.csv &&
-        describe "$@" && sites 0
+    rm -rf 0 1 2 && mkdir 0 1 2 || return 1
+    table 1 60 >0/t.csv || return 1
+    table 2 30 >1/t.csv || return 1
+    table 3 16 >2/t.csv || return 1
+    describe "$@" && sites 0
 }
 all_have() { cmp "$1" 0/model.json && cmp "$1" 1/model.json && cmp "$1" 2/model.json; }
 model() { json "$1" <0/model.json; }
 
 restarted() {
-    new_sites --tolerance 1e-10 && rounds=$(model rounds) && coefficients=$(model coefficients) && sites 0 &&
-        is "$(model reached) $(model coefficients)" "true $coefficients" result &&
-        [ "$(model rounds)" -gt "$rounds" ] && cp 0/model.json second.json || return 1
+    new_sites --tolerance 1e-10 || return 1
+    rounds=$(model rounds) || return 1
+    coefficients=$(model coefficients) || return 1
+    sites 0 || return 1
+    is "$(model reached) $(model coefficients)" "true $coefficients" result || return 1
+    [ "$(model rounds)" -gt "$rounds" ] || return 1
+    cp 0/model.json second.json || return 1
     for _ in 1 2 3 4 5; do
         sites 0 && all_have second.json || return 1
     done
@@ -142,9 +149,11 @@ check "a site without a checkpoint has no success if no round is left" no_round_
 # The awk program deletes the keys of site 2. The others must keep the column statistics of all three sites, because
 # pooling them again would change the scaling and the weights in the middle of the run.
 without_a_site() {
-    scaling=$(model columns) && describe --rounds 60 --tolerance 0 --min-nodes 2 &&
-        awk '/^    (signing-)?key:/ && ++seen[$1] == 3 { next } 1' swarm/swarm.yaml >edited && mv edited swarm/swarm.yaml &&
-        sites 0 "0 1" && said 1/log "resuming from round 30" && is "$(model columns)" "$scaling" columns
+    scaling=$(model columns) || return 1
+    describe --rounds 60 --tolerance 0 --min-nodes 2 || return 1
+    awk '/^    (signing-)?key:/ && ++seen[$1] == 3 { next } 1' swarm/swarm.yaml >edited || return 1
+    mv edited swarm/swarm.yaml || return 1
+    sites 0 "0 1" && said 1/log "resuming from round 30" && is "$(model columns)" "$scaling" columns
 }
 check "sites keep their pooled sums if the key of another site is removed" without_a_site
 

@@ -9,19 +9,34 @@
 local_swarm() { folder=$1 && shift && describe "$folder" --round-timeout 60 "$@" && use_local_sockets; }
 all_sites() { site 0 && site 1 && site 2 && together; }
 
+# site_leaves SIGNAL STATUS
+site_leaves() {
+    kill -"$1" $pid2 && ends $pid2 60 || return 1
+    is "$status" "$2" status || return 1
+    said 2.out "left the swarm after" "not converged" || return 1
+    test -s results/node-2.npy || return 1
+    logs 0 "node 2 is gone from round [0-9]*: it has left"
+}
+site_resumes() {
+    site 2 || return 1
+    logs 2 "continuing from the saved state"
+}
 # reboots SIGNAL STATUS: site 2 exits with this status after the signal, and is then started again.
 reboots() {
-    local_swarm "reboot-$1" --return-timeout 600 && all_sites && kill -"$1" $pid2 && ends $pid2 60 &&
-        is "$status" "$2" status && said 2.out "left the swarm after" "not converged" && test -s results/node-2.npy &&
-        logs 0 "node 2 is gone from round [0-9]*: it has left" && site 2 && logs 2 "continuing from the saved state" &&
-        succeeds && for rank in 0 1 2; do logs $rank "node 0 has asked the swarm to stop" || return 1; done
+    local_swarm "reboot-$1" --return-timeout 600 && all_sites || return 1
+    site_leaves "$1" "$2" || return 1
+    site_resumes || return 1
+    succeeds || return 1
+    for rank in 0 1 2; do logs $rank "node 0 has asked the swarm to stop" || return 1; done
 }
 check "SIGTERM makes one site leave, and it resumes after its reboot" reboots TERM 143
 check "so does Ctrl-C" reboots INT 130
 
 leaves_while_waiting() {
-    local_swarm waiting && site 0 && wait_for 60 test -S control-0 && kill -TERM $pid0 && ends $pid0 60 &&
-        said 0.out "left before the end of the run" && ! grep -e "^Objective" -e "set the tolerance" 0.out
+    local_swarm waiting || return 1
+    site 0 && wait_for 60 test -S control-0 || return 1
+    kill -TERM $pid0 && ends $pid0 60 || return 1
+    said 0.out "left before the end of the run" && ! grep -e "^Objective" -e "set the tolerance" 0.out
 }
 check "a site that leaves before the first round reports no objective" leaves_while_waiting
 

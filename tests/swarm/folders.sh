@@ -28,9 +28,12 @@ refused() {
 
 two_runs() {
     start $run --data sample:heart --rounds 4000000 --tolerance 0 --output out --checkpoint saved
-    wait_for 60 test -s out/run.jsonl.part && refused $run --data endless.csv --output out &&
-        refused $run --data endless.csv --checkpoint ./saved/ --transport sim && refused $node0 --checkpoint saved &&
-        stops INT $pid 0 && test -s out/solution.npy && ! grep -v '^{"round":.*}$' out/run.jsonl
+    wait_for 60 test -s out/run.jsonl.part || return 1
+    refused $run --data endless.csv --output out || return 1
+    refused $run --data endless.csv --checkpoint ./saved/ --transport sim || return 1
+    refused $node0 --checkpoint saved || return 1
+    stops INT $pid 0 && test -s out/solution.npy || return 1
+    ! grep -v '^{"round":.*}$' out/run.jsonl
 }
 check "a second run in a folder is refused before it reads data, and the first is complete" two_runs
 

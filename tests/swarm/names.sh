@@ -106,9 +106,10 @@ by_name() {
 check "status takes the name of a site" by_name
 killed_site() {
     node hof --force
-    will_show "^swarm: 3 of 3 nodes reachable" control && will_show "since its first round, the node was idle" control &&
-        said table ", up for " && kill -KILL $pid && ends $pid 60 &&
-        will_show "^2 (hof) absent" --all control && said table "swarm: 2 of 3 nodes reachable"
+    will_show "^swarm: 3 of 3 nodes reachable" control || return 1
+    will_show "since its first round, the node was idle" control && said table ", up for " || return 1
+    kill -KILL $pid && ends $pid 60 || return 1
+    will_show "^2 (hof) absent" --all control && said table "swarm: 2 of 3 nodes reachable"
 }
 check "an absent site is not counted as reachable, even during its grace period" killed_site
 restarted_site() {
@@ -144,14 +145,15 @@ refuses() {
     is $? "$wanted" status && said err "$text"
 }
 mistakes() {
-    "$P2POPT" keygen other.cert >/dev/null &&
-        refuses 1 "other.cert: no node in swarm.yaml has the public key" node --swarm swarm.yaml --key other.cert &&
-        refuses 2 "it contains a secret key" init --output t --site other.cert_secret &&
-        refuses 2 "it contains no public key" init --output t --site ulm.key &&
-        refuses 2 "expected a readable file" init --output t --site absent.cert &&
-        refuses 2 "an earlier site has the same name" init --output t --site other.cert --site other=ulm/ulm.cert &&
-        refuses 2 "already belongs to node 0" init --output t --site other.cert --site again=other.cert &&
-        refuses 2 "expected 1, the number of --site options" init --output t --site other.cert --nodes 2 && test ! -e t
+    "$P2POPT" keygen other.cert >/dev/null || return 1
+    refuses 1 "other.cert: no node in swarm.yaml has the public key" node --swarm swarm.yaml --key other.cert || return 1
+    refuses 2 "it contains a secret key" init --output t --site other.cert_secret || return 1
+    refuses 2 "it contains no public key" init --output t --site ulm.key || return 1
+    refuses 2 "expected a readable file" init --output t --site absent.cert || return 1
+    refuses 2 "an earlier site has the same name" init --output t --site other.cert --site other=ulm/ulm.cert || return 1
+    refuses 2 "already belongs to node 0" init --output t --site other.cert --site again=other.cert || return 1
+    refuses 2 "expected 1, the number of --site options" init --output t --site other.cert --nodes 2 || return 1
+    test ! -e t
 }
 check "wrong keys give one clear line" mistakes
 plan

@@ -28,21 +28,39 @@ all_have_the_fit() {
 }
 
 three_commands() {
-    at 0 invite --nodes 3 mine.csv --label outcome --relay $relay --name ulm && ticket 2 0.log &&
-        at 1 join "$(ticket 1 0.log)" mine.csv --name bonn && logs 0 "has agreed" &&
-        stop_relay && start_relay && at 2 join "$(ticket 2 0.log)" mine.csv --name hof && all_have_the_fit 3
+    at 0 invite --nodes 3 mine.csv --label outcome --relay $relay --name ulm || return 1
+    ticket 2 0.log || return 1
+    at 1 join "$(ticket 1 0.log)" mine.csv --name bonn || return 1
+    logs 0 "has agreed" || return 1
+    stop_relay || return 1
+    start_relay || return 1
+    at 2 join "$(ticket 2 0.log)" mine.csv --name hof || return 1
+    all_have_the_fit 3
 }
 check "three commands give the pooled fit, although the relay restarts" three_commands
 
 # The later site meets the inviter at the relay, and its edges also pass the relay.
 has_members() { grep -q '"reached": true' "$1/open/model.json" && is "$(grep -c '"contributed": true' "$1/open/model.json")" "$2" members; }
+two_sites_start() {
+    at 0 invite --seats 3 --rounds never mine.csv --label outcome --relay $relay --name ulm "$@" || return 1
+    ticket 1 0.log || return 1
+    at 1 join "$(ticket 1 0.log)" mine.csv --name bonn "$@" || return 1
+    wait_for 120 has_members 1 2
+}
+third_site_joins() {
+    start into 0 ip netns exec "$space-0" p2popt invite --into open --yes || return 1
+    ticket 1 into.log || return 1
+    at 3 join "$(ticket 1 into.log)" mine.csv --name kiel "$@" || return 1
+    exits into 0 || return 1
+    wait_for 120 has_members 3 3
+}
+all_sites_stop() {
+    p2popt stop 0/open/control || return 1
+    exits 0 0 && exits 1 0 && exits 3 0
+}
 later_site() {
     set -- --output open
-    at 0 invite --seats 3 --rounds never mine.csv --label outcome --relay $relay --name ulm "$@" && ticket 1 0.log &&
-        at 1 join "$(ticket 1 0.log)" mine.csv --name bonn "$@" && wait_for 120 has_members 1 2 &&
-        start into 0 ip netns exec "$space-0" p2popt invite --into open --yes && ticket 1 into.log &&
-        at 3 join "$(ticket 1 into.log)" mine.csv --name kiel "$@" && exits into 0 && wait_for 120 has_members 3 3 &&
-        p2popt stop 0/open/control && exits 0 0 && exits 1 0 && exits 3 0 || show_logs
+    two_sites_start "$@" && third_site_joins "$@" && all_sites_stop || show_logs
 }
 check "a site behind NAT joins a running swarm" later_site
 

@@ -71,8 +71,13 @@ describe 3 || exit 99
 all=--allow-disclosure
 mixed='ill = j < 5 ? "yes" : "no"'
 few_rows() {
-    tables "$mixed" 10 && refuses "its limits" "has 10 rows" && sent_no_sums &&
-        ! grep "10 rows" 0.err && trains --limits rows=10 && tables "$mixed" 11 && trains
+    tables "$mixed" 10 || return 1
+    refuses "its limits" "has 10 rows" || return 1
+    sent_no_sums || return 1
+    ! grep "10 rows" 0.err || return 1
+    trains --limits rows=10 || return 1
+    tables "$mixed" 11 || return 1
+    trains
 }
 check "a site needs 11 rows, unless its own operator lowers the limit" few_rows
 # Each sex has 20 rows, one fewer than site 1 demands.
@@ -168,13 +173,24 @@ dry_run_sums() {
         said 1.out "40 values, mean 19.5" "minimum 0, maximum 39" '20 x "female"' "may be able to reconstruct individual records"
 }
 check "it prints the sums themselves" dry_run_sums
+log_starts_with_dry_run() {
+    head -n 1 1/out/sent.jsonl >start || return 1
+    said start "$(sed 's/"/\\"/g; s/$/\\n/' expected | tr -d '\n')" || return 1
+    said start "\"endpoint\":\"ipc://$work/"
+}
+log_has_all_traffic() {
+    ! grep -v '^{"time":"20[0-9-]*T[0-9:]*Z",' 1/out/sent.jsonl || return 1
+    said 1/out/sent.jsonl '"first","to":0,"message":"columns","from_rows":true' '"total","to":0,"message":"columns"' || return 1
+    [ "$(grep '"total","to":[0-9]' 1/out/sent.jsonl | json bytes | awk '{ sum += $1 } END { print sum }')" -ge \
+        "$(json bytes_out <1.out)" ]
+}
 record() {
-    tables && describe 3 && alone --dry-run && grep -v "^The node requires\|^This was a dry" 1.out >expected && trains --json &&
-        head -n 1 1/out/sent.jsonl >start && said start "$(sed 's/"/\\"/g; s/$/\\n/' expected | tr -d '\n')" &&
-        said start "\"endpoint\":\"ipc://$work/" && ! grep -v '^{"time":"20[0-9-]*T[0-9:]*Z",' 1/out/sent.jsonl &&
-        said 1/out/sent.jsonl '"first","to":0,"message":"columns","from_rows":true' '"total","to":0,"message":"columns"' &&
-        [ "$(grep '"total","to":[0-9]' 1/out/sent.jsonl | json bytes | awk '{ sum += $1 } END { print sum }')" -ge \
-            "$(json bytes_out <1.out)" ]
+    tables && describe 3 || return 1
+    alone --dry-run || return 1
+    grep -v "^The node requires\|^This was a dry" 1.out >expected || return 1
+    trains --json || return 1
+    log_starts_with_dry_run || return 1
+    log_has_all_traffic
 }
 check "the sent log has the text of the dry run, and all bytes with receivers and times" record
 unwritable() {

@@ -37,9 +37,12 @@ consent="accept this with --allow-disclosure"
 
 # With 38 of 40 rows held out, the first gradient of the site is a multiple of its only row.
 one_row() {
-    patients 'ward = j' && author $table contiguous:validation=38 && refuses "at least 11 rows for training" &&
-        refuses "at least 11 rows for training" --allow-disclosure && refuses "$consent" --limits none &&
-        trains --allow-disclosure --limits none && said site/sent.jsonl '"to":0,"message":"data","from_rows":true'
+    patients 'ward = j' && author $table contiguous:validation=38 || return 1
+    refuses "at least 11 rows for training" || return 1
+    refuses "at least 11 rows for training" --allow-disclosure || return 1
+    refuses "$consent" --limits none || return 1
+    trains --allow-disclosure --limits none || return 1
+    said site/sent.jsonl '"to":0,"message":"data","from_rows":true'
 }
 check "a row leaves the site only if its operator both consents and lowers the limits" one_row
 any_rule() {
@@ -113,6 +116,16 @@ dry_run() {
     patients && author $table && site --dry-run && said site.out "a hash of the data" "cannot verify that the other nodes"
 }
 check "the dry run explains the consent" dry_run
+# Both take the process ID of node 1.
+reloads_data() {
+    kill -HUP "$1" && wait_for 60 said 1.log "reloading the data" || return 1
+    wait_for 60 has_starts 2
+}
+refuses_shortened_data() {
+    sed -i '14,$d' patients.csv || return 1
+    kill -HUP "$1" || return 1
+    wait_for 60 said 1.log "reload failed" "at least 11 rows for training"
+}
 # The first reload must log the consent a second time. The file is then cut to 12 rows, which leaves each of the two
 # nodes 6, below the default limit of 11, so the second reload must fail.
 reload() {
@@ -123,9 +136,7 @@ reload() {
         "$P2POPT" node --swarm service/swarm.yaml --key service/node-$rank.cert_secret --allow-disclosure >$rank.log 2>&1 &
         pids="$pids $!" started="$started $!"
     done
-    wait_for 60 test -s service/result-1/model.json && kill -HUP $! && wait_for 60 said 1.log "reloading the data" &&
-        wait_for 60 has_starts 2 && sed -i '14,$d' patients.csv && kill -HUP $! &&
-        wait_for 60 said 1.log "reload failed" "at least 11 rows for training"
+    wait_for 60 test -s service/result-1/model.json && reloads_data $! && refuses_shortened_data $!
     result=$?
     kill -9 $pids
     wait

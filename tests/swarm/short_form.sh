@@ -20,10 +20,11 @@ solve() { rm -rf t-model && "$P2POPT" solve "$@" >out 2>err; }
 # chooses NAMES CELLS OPTIONS PROBLEM [OPTION VALUE]: with the first column as the label, the tool must choose these
 # data options and this problem. The equivalent options that it prints must give the same model.
 chooses() {
-    table 60 "$1" "$2" >t.csv && solve t.csv --label 1 ${5-} ${6-} &&
-        said err "csv:$3,missing=drop,scale=standard:t.csv" && grep -e "--problem $4\$" err &&
-        eval "\"\$P2POPT\" solve $(sed -n 's/.*equivalent options: //p' err) --output again.json" &&
-        cmp again.json t-model/model.json && rm again.json && "$P2POPT" predict --model t-model/model.json t.csv
+    table 60 "$1" "$2" >t.csv && solve t.csv --label 1 ${5-} ${6-} || return 1
+    said err "csv:$3,missing=drop,scale=standard:t.csv" && grep -e "--problem $4\$" err || return 1
+    eval "\"\$P2POPT\" solve $(sed -n 's/.*equivalent options: //p' err) --output again.json" || return 1
+    cmp again.json t-model/model.json && rm again.json || return 1
+    "$P2POPT" predict --model t-model/model.json t.csv
 }
 check "two texts are logistic" chooses y,x 'ill, x' label=y logistic
 check "and so are any two numbers" chooses y,x '2 + j % 2 * 2, x' label=y,text=y logistic:positive=4 -p logistic:positive=4
@@ -51,18 +52,23 @@ long=$(printf '%0130d' 0 | tr 0 a)
 check "long names become numbers" chooses y,$long,b$long,x 'ill, 1, 1, x' label=y,skip=2/3 logistic
 
 other_files() {
-    table 60 'y,9,3' 'ill, x, j % 4' | tr ,. ';,' >t.txt && solve t.txt --label y && said out "odds ratio" &&
-        said err csv:label=y,header=yes, "semicolon, decimal comma" &&
-        table 60 y,x 'ill, x' | solve - --label y && said out "--model model/model.json" && test -s model/model.json
+    table 60 'y,9,3' 'ill, x, j % 4' | tr ,. ';,' >t.txt || return 1
+    solve t.txt --label y || return 1
+    said out "odds ratio" || return 1
+    said err csv:label=y,header=yes, "semicolon, decimal comma" || return 1
+    table 60 y,x 'ill, x' | solve - --label y || return 1
+    said out "--model model/model.json" || return 1
+    test -s model/model.json
 }
 check "other suffixes, separators and headers, and a pipe" other_files
 
 explicit() {
-    table 60 y,name,a,x '2 + j % 2 * 2, "N" j % 30, j % 7, x' >t.csv &&
-        solve csv:scale=range,skip=a,text=name:t.csv --label y --problem svm --output mine &&
-        said err "csv:label=y,skip=a,text=name/y,missing=drop,scale=range:t.csv --problem svm" &&
-        test -s mine/model.json && ! test -e t-model &&
-        solve --data t.csv --label y --problem ridge && said err csv:label=y,skip=name,missing
+    table 60 y,name,a,x '2 + j % 2 * 2, "N" j % 30, j % 7, x' >t.csv || return 1
+    solve csv:scale=range,skip=a,text=name:t.csv --label y --problem svm --output mine || return 1
+    said err "csv:label=y,skip=a,text=name/y,missing=drop,scale=range:t.csv --problem svm" || return 1
+    test -s mine/model.json && ! test -e t-model || return 1
+    solve --data t.csv --label y --problem ridge || return 1
+    said err csv:label=y,skip=name,missing
 }
 check "explicit options win" explicit
 listed() { table 60 y,visit,x 'ill, j + 1, x' >t.csv && solve csv:use=visit:t.csv --label y && grep '^visit ' out; }
@@ -155,10 +161,12 @@ sites() {
 }
 check "with init, each site has its own file, and keeps its identifiers" sites
 node_is_brief() {
-    said 2.out "Result files    out: model.json, node-2.jsonl, node-2.npy" && ls 2/out/node-2.jsonl 2/out/node-2.npy &&
-        "$P2POPT" init --nodes 1 --output one --security none --problem quadratic --method cold --rounds 2 --tolerance 0 >out &&
-        sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" one/swarm.yaml >swarm.yaml &&
-        "$P2POPT" node --swarm swarm.yaml --rank 0 2>2.err && grep "parameters: .*=" 2.err && ! grep "parameters: .*[1-9][0-9]\{4\}" 2.err
+    said 2.out "Result files    out: model.json, node-2.jsonl, node-2.npy" || return 1
+    ls 2/out/node-2.jsonl 2/out/node-2.npy || return 1
+    "$P2POPT" init --nodes 1 --output one --security none --problem quadratic --method cold --rounds 2 --tolerance 0 >out || return 1
+    sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" one/swarm.yaml >swarm.yaml || return 1
+    "$P2POPT" node --swarm swarm.yaml --rank 0 2>2.err || return 1
+    grep "parameters: .*=" 2.err && ! grep "parameters: .*[1-9][0-9]\{4\}" 2.err
 }
 check "a node logs its parameters with three digits, and names its results" node_is_brief
 elsewhere() {

@@ -29,8 +29,12 @@ check_as_root "the VPN of a site fails for six minutes" vpn
 # A week has 10080 rounds of one minute, which are 504 reports.
 is_later() { [ "$(grep -c '1 of 2 neighbours' 0.log)" -ge "$(scaled 50 504)" ]; }
 old_model() {
-    two_sites week && site 2 && wait_for 60 test -s saved-2/node-2.checkpoint.previous && kill -9 $pid2 && missed &&
-        wait_for 120 is_later && site 2 && logs 2 "continuing from the saved state" && succeeds_and_reports
+    two_sites week || return 1
+    site 2 && wait_for 60 test -s saved-2/node-2.checkpoint.previous || return 1
+    kill -9 $pid2 && missed || return 1
+    wait_for 120 is_later || return 1
+    site 2 && logs 2 "continuing from the saved state" || return 1
+    succeeds_and_reports
 }
 check "a site returns after a week with an old model" old_model
 
@@ -38,11 +42,18 @@ late() { two_sites late && logs 0 "waiting for.* node 2" && sleep "$(scaled 0 12
 check "a site starts late" late
 
 key_of() { sed -n 's/^ *public-key = "\(.*\)"$/\1/p' "$1"; }
+admit_new_key() {
+    KEY=$(key_of node-2.cert) awk '/^    key:/ && ++k == 3 { $0 = "    key: \"" ENVIRON["KEY"] "\"" } 1' swarm.yaml >new || return 1
+    mv new swarm.yaml || return 1
+    "$P2POPT" admit control-0 && "$P2POPT" admit control-1
+}
 new_key() {
     two_sites key && site 2 && together && "$P2POPT" keygen --rotate node-2.cert || return 1
-    KEY=$(key_of node-2.cert) awk '/^    key:/ && ++k == 3 { $0 = "    key: \"" ENVIRON["KEY"] "\"" } 1' swarm.yaml >new &&
-        mv new swarm.yaml && "$P2POPT" admit control-0 && "$P2POPT" admit control-1 && missed &&
-        logs 2 "refuses this node" && kill -9 $pid2 && ends $pid2 60 && site 2 && succeeds_and_reports
+    admit_new_key || return 1
+    missed && logs 2 "refuses this node" || return 1
+    kill -9 $pid2 && ends $pid2 60 || return 1
+    site 2 || return 1
+    succeeds_and_reports
 }
 check "a certificate is no longer accepted, and is replaced" new_key
 
@@ -64,16 +75,20 @@ set -- "the clock of a site is one hour wrong" wrong_clock /usr/lib/*/faketime/l
 if [ -e "$3" ]; then check "$@"; else skip "$1" "needs libfaketime"; fi
 
 sleeps() {
-    two_sites sleep && site 2 && together && kill -STOP $pid2 && missed && sleep "$(scaled 0 120)" && kill -CONT $pid2 &&
-        succeeds_and_reports
+    two_sites sleep && site 2 && together || return 1
+    kill -STOP $pid2 && missed || return 1
+    sleep "$(scaled 0 120)" && kill -CONT $pid2 || return 1
+    succeeds_and_reports
 }
 check "a computer sleeps" sleeps
 
 # The closed connections reveal the crash, so the timeout can be long. With gd, a spurious timeout in the last rounds
 # would change the result.
 root() {
-    two_sites root --topology star --method gd --round-timeout 60 && site 2 && together && kill -9 $pid0 &&
-        logs 1 "waiting for a neighbour" && site 0 && succeeds
+    two_sites root --topology star --method gd --round-timeout 60 && site 2 && together || return 1
+    kill -9 $pid0 && logs 1 "waiting for a neighbour" || return 1
+    site 0 || return 1
+    succeeds
 }
 check "the root of a star restarts" root
 plan

@@ -54,10 +54,12 @@ withdraws() {
 all_said() { said 0.err "$@" && said 1.err "$@" && said 2.err "$@"; }
 
 warns() { # AWK WARNING
-    tables "$1" && swarm logistic && is "$ends" 000 statuses && all_said "warning: $2" &&
-        cmp 0/out/model.json 1/out/model.json && cmp 0/out/model.json 2/out/model.json &&
-        json warnings <0/out/model.json | tr -d '\\' >kept && said kept "$2" &&
-        "$P2POPT" predict --model 0/out/model.json 0/mine.csv >/dev/null 2>err && said err "see warnings"
+    tables "$1" || return 1
+    swarm logistic && is "$ends" 000 statuses || return 1
+    all_said "warning: $2" || return 1
+    cmp 0/out/model.json 1/out/model.json && cmp 0/out/model.json 2/out/model.json || return 1
+    json warnings <0/out/model.json | tr -d '\\' >kept && said kept "$2" || return 1
+    "$P2POPT" predict --model 0/out/model.json 0/mine.csv >/dev/null 2>err && said err "see warnings"
 }
 check "all sites and the model name a column with other spellings" \
     warns 'sex = j % 2 ? "F" : "M"' 'column "sex": node 1 has different levels or codes'
@@ -136,9 +138,11 @@ has() {
 }
 glucose=1.876001862 intercept=10.970348508
 unequal() {
-    table 0 300 && table 1 200 && table 2 25 && swarm logistic:lambda=0.01 && is "$ends" 000 statuses &&
-        has 2/out/model.json $glucose -$intercept && all_said 'the positive class is "yes"' &&
-        is "$(json warnings <0/out/model.json)" "[]" warnings
+    table 0 300 && table 1 200 && table 2 25 || return 1
+    swarm logistic:lambda=0.01 && is "$ends" 000 statuses || return 1
+    has 2/out/model.json $glucose -$intercept || return 1
+    all_said 'the positive class is "yes"' || return 1
+    is "$(json warnings <0/out/model.json)" "[]" warnings
 }
 check "by default, each row has the same weight, and there is an intercept" unequal
 one_file() {
@@ -166,8 +170,10 @@ numbers() {
 }
 check "the predictions do not depend on it" numbers
 codes() {
-    table 0 40 'ill = 2' && table 1 40 'ill = 10' && table 2 40 'ill = ill == "yes" ? 10 : 2' &&
-        columns=skip=patient,text=ill && swarm logistic && is "$ends" 000 statuses && all_said 'the positive class is "10"'
+    table 0 40 'ill = 2' && table 1 40 'ill = 10' && table 2 40 'ill = ill == "yes" ? 10 : 2' || return 1
+    columns=skip=patient,text=ill || return 1
+    swarm logistic && is "$ends" 000 statuses || return 1
+    all_said 'the positive class is "10"'
 }
 check "the larger of two codes is positive, also at sites that have only one class" codes
 plan

@@ -22,9 +22,10 @@ node() {
 others_log() { logs 0 "node 2 has withdrawn until it is restarted: $1" && logs 1 "node 2 has withdrawn.*: $1"; }
 
 no_consent() {
-    cp 2/mine.csv whole.csv && node 0 && node 1 && logs 0 "waiting for node 2" &&
-        start 2 2 p2popt node --swarm ../swarm.yaml --key ../swarm/node-2.cert_secret && exits 2 2 &&
-        others_log "the run needs the consent" && logs 1 "waiting for node 2.*the run needs the consent"
+    cp 2/mine.csv whole.csv || return 1
+    node 0 && node 1 && logs 0 "waiting for node 2" || return 1
+    start 2 2 p2popt node --swarm ../swarm.yaml --key ../swarm/node-2.cert_secret && exits 2 2 || return 1
+    others_log "the run needs the consent" && logs 1 "waiting for node 2.*the run needs the consent"
 }
 check "the other sites learn that a site lacks the consent" no_consent
 
@@ -57,14 +58,20 @@ full_disk() {
     mkfifo pipe && start pipe . cat pipe && kill $pid0 && exits 0 143 || return 1
     start 2 2 sh -c 'trap "" XFSZ; exec "$@" 2>../pipe' sh p2popt node --swarm ../swarm.yaml \
         --key ../swarm/node-2.cert_secret --output out --allow-disclosure
-    logs pipe "waiting for node" && prlimit --pid $pid2 --fsize=0 && node 0 && node 1 && exits 2 1 &&
-        logs pipe "cannot write the log of sent data" && others_log "it cannot use a file"
+    logs pipe "waiting for node" || return 1
+    prlimit --pid $pid2 --fsize=0 || return 1
+    node 0 && node 1 || return 1
+    exits 2 1 && logs pipe "cannot write the log of sent data" || return 1
+    others_log "it cannot use a file"
 }
 check "so does a site whose disk fills up while it waits" full_disk
 
 unwritable_model() {
-    mkdir 2/out/model.json && node 2 && exits 0 0 && exits 1 0 && exits 2 1 &&
-        said 2.log "copy model.json from another node" && pooled_fit 3 check 0/out/coefficients.csv
+    mkdir 2/out/model.json || return 1
+    node 2 || return 1
+    exits 0 0 && exits 1 0 && exits 2 1 || return 1
+    said 2.log "copy model.json from another node" || return 1
+    pooled_fit 3 check 0/out/coefficients.csv
 }
 check "its next start completes the run, and it says what to do if it cannot write the model" unwritable_model
 plan

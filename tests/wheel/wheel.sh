@@ -26,10 +26,13 @@ check "the wheel has KLU with its licence, and no GPL part of SuiteSparse" bundl
 root=$work/root
 # The new system has a shell and the C and C++ libraries, and nothing else of Debian.
 make_system() {
-    mkdir -p "$root/usr/lib" "$root/usr/lib64" "$root/usr/bin" "$root/proc" "$root/dev" "$root/etc" "$root$FRAMEWORKS" &&
-        ln -s usr/lib usr/lib64 usr/bin "$root" && mkdir -p "$root/tmp" "$root/guest" && chmod 1777 "$root/tmp" "$root/guest" &&
-        cp /etc/passwd /etc/hosts "$root/etc" && cp /bin/dash "$root/bin/sh" &&
-        cp "$wheels"/*.whl "$SRCDIR/tests/wheel/use_package.py" "$root/guest" || return 1
+    mkdir -p "$root/usr/lib" "$root/usr/lib64" "$root/usr/bin" "$root/proc" "$root/dev" "$root/etc" "$root$FRAMEWORKS" || return 1
+    ln -s usr/lib usr/lib64 usr/bin "$root" || return 1
+    mkdir -p "$root/tmp" "$root/guest" || return 1
+    chmod 1777 "$root/tmp" "$root/guest" || return 1
+    cp /etc/passwd /etc/hosts "$root/etc" || return 1
+    cp /bin/dash "$root/bin/sh" || return 1
+    cp "$wheels"/*.whl "$SRCDIR/tests/wheel/use_package.py" "$root/guest" || return 1
     dpkg-query --listfiles libc6 libgcc-s1 libstdc++6 zlib1g | grep '\.so' | grep -v 'gconv\|gdb' | while read -r file; do
         [ ! -f "$file" ] || { mkdir -p "$root$(dirname "$file")" && cp -L "$file" "$root$file"; }
     done
