@@ -2,6 +2,7 @@
  * Decides whether a point that meets the tolerance only by its gradient may be reported as stationary, by carrying the
  * test of core/preconditioner/optimality/stationarity_test.h over the waves of its check. precond_update.c prepares
  * the test. PROTOCOL.md: "Preconditioner updates".
+ * A wave is one broadcast or convergecast over the spanning tree (checker.h).
  *
  * The probes travel as the points of a Newton attempt that ask for no Jacobian. Like an attempt, a test does not touch
  * the iterates, so it can be abandoned at any time: it is not checkpointed, and any new check, such as that of a new

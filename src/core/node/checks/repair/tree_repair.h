@@ -1,4 +1,7 @@
-/* Tree repair and the election of the root. Only these functions change the route of the waves (self->route). */
+/*
+ * Tree repair and the election of the root. Only these functions change the route of the waves (self->route). A wave
+ * is one broadcast or convergecast over the spanning tree (checker.h).
+ */
 #ifndef P2PI_TREE_REPAIR_H
 #define P2PI_TREE_REPAIR_H
 
