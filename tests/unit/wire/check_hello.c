@@ -102,15 +102,20 @@ START_TEST(other_data_come_with_advice)
 }
 END_TEST
 
-START_TEST(other_fields_are_named)
+/* The field is the last one (0), or is followed by one that both nodes have (1). */
+START_TEST(a_field_that_only_one_node_has_is_named)
 {
     p2pi_hello a, b;
 
     fill(&a, "sign", "30");
     fill(&b, "sign", "30");
     ck_ok(p2pi_hello_add(&b, "momentum", "1"));
-    ck_fails(compare(&a, &b), P2P_EREFUSED, "where node 2 has \"\", node 5 has \"momentum\"");
-    ck_fails(compare(&b, &a), P2P_EREFUSED, "node 2 has 4 fields, node 5 has 3");
+    if (_i == 1) {
+        ck_ok(p2pi_hello_add(&a, "seed", "7"));
+        ck_ok(p2pi_hello_add(&b, "seed", "7"));
+    }
+    ck_fails(compare(&a, &b), P2P_EREFUSED, "momentum differs: node 5 has \"1\", but node 2 does not set it");
+    ck_fails(compare(&b, &a), P2P_EREFUSED, "momentum differs: node 2 has \"1\", but node 5 does not set it");
 }
 END_TEST
 
@@ -270,7 +275,7 @@ hello_suite(void)
     tcase_add_test(tc, the_first_difference_is_named);
     tcase_add_test(tc, another_release_is_named_whatever_follows);
     tcase_add_test(tc, other_data_come_with_advice);
-    tcase_add_test(tc, other_fields_are_named);
+    tcase_add_loop_test(tc, a_field_that_only_one_node_has_is_named, 0, 2);
     tcase_add_loop_test(tc, the_first_other_column_is_named, 0, 3);
     tcase_add_test(tc, columns_may_be_unknown);
     tcase_add_test(tc, many_columns_share_the_last_hash);
