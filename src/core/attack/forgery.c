@@ -1,4 +1,7 @@
-/* Attacks on control messages. */
+/*
+ * Simulates attacks on control messages, by altering those of a node that follows the protocol and adding forged ones
+ * (forgery.h).
+ */
 #include "core/attack/forgery.h"
 
 #include "core/attack/false_post.h"

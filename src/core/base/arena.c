@@ -1,4 +1,6 @@
 /*
+ * An arena allocator, whose zero-initialised memory is freed all at once (arena.h).
+ *
  * Each allocation is a separate block. Large blocks come directly from the kernel, so their pages use no memory until
  * they are written. This matters because many buffers are sized for a worst case that rarely occurs.
  */

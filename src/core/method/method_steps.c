@@ -1,4 +1,7 @@
-/* Operations that methods of all kinds share (method_steps.h). */
+/*
+ * Operations that methods of all kinds share, such as opening a collective, taking a proximal gradient step and
+ * summing the received vectors (method_steps.h).
+ */
 #include "core/method/method_steps.h"
 
 p2p_status

@@ -1,4 +1,4 @@
-/* Values that every node derives from the configuration. */
+/* Derives a swarm's graph and spanning tree from its configuration, and finds the relay of an edge (layout.h). */
 #include "core/swarm/layout.h"
 
 #include "core/base/fail.h"

@@ -1,4 +1,4 @@
-/* Reads a p2p_node_config. */
+/* Copies and validates the p2p_node_config that an application passes to the library (node_config.h). */
 #include "core/swarm/node_config.h"
 
 #include "core/base/host.h"

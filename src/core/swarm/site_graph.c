@@ -1,4 +1,4 @@
-/* Builds a swarm's graph. */
+/* Builds a swarm's graph, in which the node names of a graph file refer to the sites with those names. */
 #include "core/swarm/site_graph.h"
 
 #include "core/base/fail.h"

@@ -1,4 +1,7 @@
-/* A hash set with open addressing and a load factor of at most one half. Removal leaves a tombstone. */
+/*
+ * A set of unordered node pairs, used to test whether an edge already exists. It is a hash table with open addressing
+ * and a load factor of at most one half. Removal leaves a tombstone.
+ */
 #include "core/topology/pair_set.h"
 
 #include "core/base/fail.h"

@@ -1,4 +1,4 @@
-/* Basic operations on a constructed topology. */
+/* Accessors of a constructed topology, such as its size and neighbourhoods, and its hash and destructor. */
 #include "core/base/fnv.h"
 #include "core/topology/graph.h"
 #include "core/topology/schedule.h"

@@ -1,4 +1,8 @@
-/* The types and constants below are taken from the PMIx Standard, whose ABI has been stable since version 2. */
+/*
+ * An all-gather through PMIx, whose library is loaded at run time so that it remains optional (pmix_client.h).
+ *
+ * The types and constants below are taken from the PMIx Standard, whose ABI has been stable since version 2.
+ */
 #include "start/launch/pmix_client.h"
 
 #include "core/base/os/os_process.h"

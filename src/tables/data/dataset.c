@@ -1,4 +1,4 @@
-/* Data sets in memory. */
+/* Creates data sets in memory (p2p_data), and gives access to their sizes, labels, schema and sites. */
 #include "tables/data/dataset.h"
 
 #include "core/base/fail.h"

@@ -1,4 +1,6 @@
 /*
+ * The centralised reference solver for variational inequalities (equilibrium_solver.h).
+ *
  * Unconstrained problems are solved by Newton's method for F = 0, and constrained ones by the extragradient method.
  *
  * Source: Korpelevich, "The extragradient method for finding saddle points and other problems", Matecon 12, 1976.

@@ -1,4 +1,4 @@
-/* Instantiates philox_lanes.inc for AVX2 and AVX-512. */
+/* The Philox4x32-10 random number generator for AVX2 and AVX-512, instantiated from philox_lanes.inc. */
 #include "core/base/numeric/philox.h"
 
 #ifdef __x86_64__

@@ -1,4 +1,4 @@
-/* Mathematical functions beyond POSIX (os_math.h). */
+/* A thread-safe lgamma, which POSIX does not provide (os_math.h). */
 #include "config.h"
 
 #include "core/base/os/os_math.h"

@@ -1,4 +1,7 @@
-/* Process-wide properties (os_process.h). */
+/*
+ * System-specific access to the paths of the program and the library, the processor count, core dumps, and ending a
+ * process with its parent (os_process.h).
+ */
 #include "config.h"
 
 #include "core/base/os/os_process.h"

@@ -1,4 +1,7 @@
-/* Waiting for descriptors (os_wait.h). */
+/*
+ * Descriptors for poll: an *event*, which is readable while it is set, and a *watch*, which becomes readable when one
+ * of several other descriptors does (os_wait.h).
+ */
 #include "config.h"
 
 #include "core/base/os/os_wait.h"

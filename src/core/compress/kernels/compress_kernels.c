@@ -1,4 +1,7 @@
-/* Instantiates compress_kernels.inc for both element types. */
+/*
+ * Element-wise loops of the compressors, such as gathering, scattering and quantising. They are instantiated from
+ * compress_kernels.inc for floats and doubles.
+ */
 #include "core/compress/kernels/compress_kernels.h"
 
 #include "core/base/numeric/clones.h"

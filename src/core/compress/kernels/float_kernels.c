@@ -1,4 +1,7 @@
-/* Instantiates float_kernels.inc and exponent_kernels.inc for both element types. */
+/*
+ * Loops on floating-point bit patterns, which quantise to powers of two and to narrower formats. They are
+ * instantiated from float_kernels.inc and exponent_kernels.inc for floats and doubles.
+ */
 #include "core/compress/kernels/float_kernels.h"
 
 #include "core/base/numeric/clones.h"

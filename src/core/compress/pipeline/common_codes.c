@@ -1,4 +1,4 @@
-/* Functions that several quantisers share. */
+/* Functions that several quantisers share, such as the coding of signs, the norm of the input and the dithers. */
 #include "core/compress/compress_draws.h"
 #include "core/compress/kernels/compress_kernels.h"
 #include "core/compress/kernels/packed_values.h"

@@ -1,4 +1,7 @@
-/* The round of optimiser_acold.h, including its handling of nodes that have just joined or have stopped training. */
+/*
+ * The round of acold for an application whose own optimiser, such as Adam, supplies the momentum and the step sizes.
+ * It also handles nodes that have just joined or have stopped training. optimiser_acold.h has the equations.
+ */
 #include "core/method/gossip/optimiser_acold.h"
 
 #include "core/method/gossip/cold_state.h"

@@ -1,4 +1,7 @@
-/* Functions that the parts of a composed method share. */
+/*
+ * Functions that the parts of a composed method share: they select and check the compressors of the uplink and the
+ * downlink, choose step sizes and take the descent step.
+ */
 #include "core/method/parallel/compose.h"
 
 #include <stdio.h>

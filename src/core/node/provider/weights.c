@@ -1,4 +1,7 @@
 /*
+ * Applies the weights of the sites in the objective, and keeps the relative strength of the regulariser constant
+ * while sites are absent (weights.h).
+ *
  * With weights=samples, f_i includes the weight n m_i / N, where site i has m_i of the N rows. These weights average
  * 1 only over all n sites. If those of the reachable nodes average c, their objective is mean(f_i) / c + psi, which
  * the method minimises by multiplying the common regulariser psi by c. The f_i are unchanged, so the step sizes

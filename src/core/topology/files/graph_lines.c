@@ -1,4 +1,4 @@
-/* Lines and fields of graph files (graph_lines.h). */
+/* Splits line-based graph files into lines and fields, and skips their comments (graph_lines.h). */
 #include "config.h"
 
 #include "core/topology/files/graph_lines.h"

@@ -1,4 +1,4 @@
-/* Tokens of GML and DOT (graph_tokens.h). */
+/* The tokeniser that the readers of GML and DOT files share (graph_tokens.h). */
 #include "core/topology/files/graph_tokens.h"
 
 #include <string.h>

@@ -1,4 +1,6 @@
 /*
+ * Detects that a node has returned with other data during a convergence check.
+ *
  * A restarted node may have different data from those that were checked. Each node therefore deposits a *data
  * digest*, the checksum of its gradient at the point, with its neighbours. After a restart it gets the digest back,
  * and accepts the point only if it computes the same gradient there, bit for bit. A gradient whose order of
