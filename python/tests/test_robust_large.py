@@ -120,6 +120,10 @@ def test_the_model_of_a_poisoned_node_is_not_the_result(second_order, proof):
 
 @pytest.mark.parametrize("prox", ["l1:lambda=0.5", "ball:r=3"])
 def test_the_prox_of_a_method_leaves_only_the_loss_ratio(prox):
+    """The sites' statistics describe the problem without the method's prox, so they cannot bound the error.
+
+    The verdict can then only compare the loss of the result with that of a trivial baseline.
+    """
     result = Regression(5, rows_per_parameter=20).solve(max_byzantine=1, rounds=50, method=f"byz-ef21:prox={prox}")
     assert result.verdict.measure == "loss-ratio"
 

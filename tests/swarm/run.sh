@@ -19,6 +19,7 @@ all_reduce() {
 for topology in ring star complete; do
     check "an all-reduce over a $topology of processes is that of sim" all_reduce $topology
 done
+# Both add the terms in ascending order of rank, so they round alike. A ring adds them in another order.
 check "a star and a complete graph reduce to the same bits" cmp star-tcp/solution.npy complete-tcp/solution.npy
 
 # proximal TOPOLOGY METHOD COMPRESSOR: the l1 penalty needs a proximal step. "gap" is the difference from the reference

@@ -43,7 +43,8 @@ expect_round_trip(size_t dim, const double *factor)
 
 /*
  * An entry keeps about 10 bits below its column's diagonal, so the limit allows it 2 bytes instead of 8, plus 5 per
- * column.
+ * column. These cover the overhead of p2p_grid_encode: 2 bytes for the grid spacing, one symbol for the largest bit
+ * length, and 2 bytes that end the range code.
  */
 START_TEST(a_rounded_factor_has_a_short_exact_code)
 {

@@ -291,6 +291,8 @@ END_TEST
 
 /*
  * Plain units are the application's own. Until a move allows a comparison, the measured scales are preferred to them.
+ * Here the lowest curvature is known in plain units (flattest[1]), as is the typical one, but it is still unknown in
+ * the scales (flattest[0] = 0).
  */
 START_TEST(a_user_defined_problem_begins_with_a_sketch_in_its_scales)
 {

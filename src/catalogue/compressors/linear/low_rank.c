@@ -121,12 +121,17 @@ p2pi_low_rank_normals(const p2p_env *env, uint32_t node, uint32_t round, size_t 
 
 /* ---- messages */
 
+/*
+ * self->whole means that every message is whole, because the factors would be no smaller than V. Otherwise V is sent
+ * in the warm-up before round self->start, and for each refresh from that round on.
+ */
 bool
 p2pi_low_rank_is_whole(const p2pi_low_rank *self, const p2p_env *env)
 {
     return self->whole || env->round < self->start || (self->tau > 0 && (env->round - self->start) % self->tau == 0);
 }
 
+/* Called after a whole message. The warm-up uses no basis, and neither does a codec that never sends factors. */
 void
 p2pi_low_rank_refresh(p2pi_low_rank *self, const p2p_env *env)
 {

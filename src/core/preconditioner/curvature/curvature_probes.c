@@ -9,6 +9,9 @@
  * The "origin" is the point at which that preconditioner was built. Probe lengths are powers of the precision, which
  * is the relative error of a gradient (DBL_EPSILON or FLT_EPSILON).
  *
+ * Some stages take their differences at the "base" instead of x. This is x, moved away from any bound that would cut
+ * a probe short (set_base).
+ *
  * The stages form a state machine: p2pi_curvature_probes_point produces the next point, and take_for_STAGE consumes
  * its gradient.
  */
@@ -212,7 +215,7 @@ doubles_of(p2p_view v, double *storage)
 
 /*
  * Begin a stage whose probe 0 is at the base. If the base is x, its gradient is known, and the node skips that probe
- * unless it must stay in step.
+ * unless all nodes must make the same number of probes.
  */
 static void
 begin_at_base(p2pi_curvature_probes *self, stage next)
