@@ -128,6 +128,26 @@ def test_an_attempt_does_not_hold_up_a_far_start():
     assert_allclose(result.x, 1, rtol=1e-6)
 
 
+@pytest.mark.parametrize("seed", range(3))
+def test_overshooting_rounds_get_an_attempt(seed):
+    """Cubic springs join random pairs of variables, and a weak pull towards 1 makes x = 1 the only minimum.
+
+    The springs are stiff at the far start, so the rounds overshoot. A run takes 110 to 170 rounds if an attempt may
+    then begin, but seed 1 took almost 900 if it had to wait for the rounds to settle.
+    """
+    dim, nodes, random = 200, 3, np.random.default_rng(seed)
+    other, start = random.integers(dim, size=dim), 30 * random.normal(size=dim)
+
+    def gradient(x, own):
+        force = own * (x - x[other]) ** 3
+        return force - np.bincount(other, force, dim) + own * (x - 1) / 100
+
+    gradients = [lambda x, rank=rank: gradient(x, np.arange(dim) % nodes == rank) for rank in range(nodes)]
+    result = p2popt.minimize(None, start, jac=gradients, rounds=500)
+    assert result.success
+    assert_allclose(result.x, 1, rtol=1e-4)
+
+
 def test_a_singular_minimum_needs_no_dense_hessian():
     """Only a quartic term resists a common displacement. Each cycle with a dense Hessian would take 200 rounds."""
     best = 1 + np.sin(np.arange(180) / 15)
