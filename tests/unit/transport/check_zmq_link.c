@@ -727,7 +727,9 @@ START_TEST(a_buffer_is_reused_after_its_last_frame)
 }
 END_TEST
 
-/* A greeting of ZMTP 3.0, and the header of a command of 148 KiB. The connection ends before the handshake times out. */
+/*
+ * A greeting of ZMTP 3.0, and the header of a command of 148 KiB. The connection ends before the handshake times out.
+ */
 START_TEST(strangers_cannot_announce_long_frames)
 {
     static const uint8_t hello[73] = { 0xff, [9] = 0x7f, 3, 0, 'C', 'U', 'R', 'V', 'E', [64] = 6, [70] = 2, 0x50 };
@@ -914,7 +916,9 @@ START_TEST(a_second_connection_of_a_stranger_closes_the_first)
 }
 END_TEST
 
-/* The node closes one of two connections at once. After 3 s for each pair, the first stranger would have timed out. */
+/*
+ * The node closes one of two connections at once. After 3 s for each pair, the first stranger would have timed out.
+ */
 START_TEST(a_stranger_cannot_use_the_place_of_a_missing_neighbour)
 {
     int older;
@@ -1146,6 +1150,38 @@ START_TEST(unread_messages_do_not_pass_to_the_next_key)
 }
 END_TEST
 
+/*
+ * The old key completes a handshake while node a is busy, so a reads that event only after the key has been replaced.
+ * If it took the event for the successor's, it would accept the frames that ZeroMQ is still decoding.
+ */
+START_TEST(an_unread_handshake_does_not_pass_to_the_next_key)
+{
+    const p2pi_zmq_member members[] = {
+        { .rank = RANK_A, .public_key = a.identity.public_key },
+        { .rank = RANK_B, .public_key = b.identity.public_key, .endpoint = b.endpoint },
+    };
+
+    listen_on(&a);
+    listen_on(&b);
+    ck_ok(open_party(&a, &b, RANK_B, ENCRYPTED, b.identity.public_key, members));
+    ck_ok(open_party(&b, &a, RANK_A, ENCRYPTED, a.identity.public_key, members));
+    while (!send_text(&a, "hello", 5))
+        poll(NULL, 0, 1);
+    while (b.got == 0)
+        p2pi_zmq_receive(b.link, 5);
+    p2pi_zmq_close(&b.link);
+
+    listen_on(&b); /* with a new key and port, at which nobody answers yet */
+    ck_ok(p2pi_zmq_admit(a.link, 2, members));
+    p2pi_zmq_attend(a.link);
+    ck_assert_uint_eq(a.replaced, 1);
+    ck_assert_uint_eq(a.up, 0);
+    ck_ok(open_party(&b, &a, RANK_A, ENCRYPTED, a.identity.public_key, members));
+    wait_for(a.up == 1);
+    close_both();
+}
+END_TEST
+
 /* ---- backlogs. The ways from b to a: */
 
 enum { BEHIND_NAT, BY_ACCEPTED, BY_OUTGOING };
@@ -1185,10 +1221,10 @@ open_with_raw_b(void *context, int type, bool is_behind_nat)
 }
 
 static void
-dial_as_b(void *dealer)
+dial_as(void *dealer, const p2p_identity *identity)
 {
     ck_assert(p2pi_zmq_set(dealer, ZMQ_LINGER, 0) && p2pi_zmq_set(dealer, ZMQ_IMMEDIATE, 1));
-    ck_assert(p2pi_zmq_set_identity(dealer, &b.identity));
+    ck_assert(p2pi_zmq_set_identity(dealer, identity));
     ck_assert_int_eq(zmq_setsockopt(dealer, ZMQ_CURVE_SERVERKEY, a.identity.public_key, Z85_KEY_BYTES), 0);
     ck_assert_int_eq(zmq_connect(dealer, a.endpoint), 0);
 }
@@ -1196,7 +1232,7 @@ dial_as_b(void *dealer)
 static void
 connect_as_b(void *dealer)
 {
-    dial_as_b(dealer);
+    dial_as(dealer, &b.identity);
     wait_for(p2pi_zmq_has(dealer, ZMQ_POLLOUT));
 }
 
@@ -1228,6 +1264,126 @@ START_TEST(a_message_of_many_frames_ends_its_connection)
     send_frames(socket, FLOOD_FRAMES);
     wait_for(a.overflows == 1);
     zmq_close(socket);
+    zmq_ctx_term(context);
+    close_both();
+}
+END_TEST
+
+/* Waits while node a is busy, and so handles neither messages nor events. */
+#define wait_idly_for(condition)                                                                                     \
+    do {                                                                                                             \
+        for (int timeout = 0; !(condition) && timeout < MAX_WAITS; timeout++)                                        \
+            poll(NULL, 0, 5);                                                                                        \
+        ck_assert_msg((condition), "waited in vain for %s", #condition);                                             \
+    } while (0)
+
+/* Node a learns of the overflow only after it has given b's rank to another key. */
+START_TEST(an_overflow_does_not_count_against_the_next_key)
+{
+    const p2pi_zmq_member members[] = { { .rank = RANK_A, .public_key = a.identity.public_key },
+                                        { .rank = RANK_B, .public_key = b.identity.public_key } };
+    void *context = zmq_ctx_new();
+    void *dealer = open_with_raw_b(context, ZMQ_DEALER, false), *monitor;
+
+    ck_assert(p2pi_zmq_set(dealer, ZMQ_RECONNECT_IVL, -1) &&
+              p2pi_zmq_monitor(&monitor, context, dealer, ZMQ_EVENT_DISCONNECTED));
+    connect_as_b(dealer);
+    send_frames(dealer, FLOOD_FRAMES);
+    wait_idly_for(p2pi_zmq_has(monitor, ZMQ_POLLIN));
+    ck_ok(p2p_identity_new(&b.identity));
+    ck_ok(p2pi_zmq_admit(a.link, 2, members));
+    p2pi_zmq_attend(a.link);
+    ck_assert_uint_eq(a.replaced, 1);
+    ck_assert_uint_eq(a.overflows, 0);
+    ck_assert_ptr_nonnull(strstr(a.notice, "too many bytes in transit"));
+    p2pi_zmq_socket_close(dealer, monitor);
+    zmq_ctx_term(context);
+    close_both();
+}
+END_TEST
+
+/*
+ * Open only a, and connect to it as b, which is behind NAT. Node a dials nobody, so it opens no descriptors itself.
+ */
+static void
+open_with_raw_b_behind_nat(void *dealer)
+{
+    listen_on(&a);
+    listen_on(&b);
+    close(b.fd);
+    strcpy(b.endpoint, "nat");
+    open_a_for(&b);
+    connect_as_b(dealer);
+    ck_assert_int_eq(zmq_send(dealer, "hello", 5, 0), 5);
+    wait_for(a.got == 1 && a.up == 1);
+}
+
+static uint64_t
+received_at(int fd)
+{
+    uint64_t received, acknowledged;
+
+    return p2pi_os_byte_counts(fd, &received, &acknowledged) == 0 ? received : UINT64_MAX;
+}
+
+/*
+ * Node a removes b in the middle of a long message. Further bytes on that connection are no sign of life of its rank.
+ */
+START_TEST(an_incomplete_message_ends_with_its_key)
+{
+    static const uint8_t piece[P2PI_PIECE_BYTES];
+    void *context = zmq_ctx_new();
+    void *dealer = zmq_socket(context, ZMQ_DEALER);
+
+    bound = 100000;
+    open_with_raw_b_behind_nat(dealer);
+    send_first_piece(dealer, 2 * P2PI_PIECE_BYTES + 1, piece, 1);
+    wait_for(a.received == 1);
+    ck_ok(p2pi_zmq_admit(a.link, 1, &(p2pi_zmq_member){ .rank = RANK_A, .public_key = a.identity.public_key }));
+    p2pi_zmq_attend(a.link);
+    const uint64_t before = received_at(a.origin);
+
+    a.advances = 0;
+    send_frame(dealer, piece, sizeof piece, 0);
+    wait_idly_for(received_at(a.origin) >= before + sizeof piece);
+    p2pi_zmq_attend(a.link);
+    ck_assert_uint_eq(a.advances, 0);
+    zmq_close(dealer);
+    zmq_ctx_term(context);
+    close_both();
+}
+END_TEST
+
+/*
+ * A third member's idle connection gets the descriptor of one that b has closed, and that member is then removed.
+ * Node b is either still a neighbour (0), or was removed so recently that its grace period has not ended (1).
+ */
+START_TEST(a_reused_descriptor_does_not_protect_a_removed_member)
+{
+    void *context = zmq_ctx_new();
+    void *dealer = zmq_socket(context, ZMQ_DEALER), *idle = zmq_socket(context, ZMQ_DEALER);
+    p2p_identity third;
+    const p2pi_zmq_member members[] = { { .rank = RANK_B, .public_key = b.identity.public_key },
+                                        { .rank = RANK_A, .public_key = a.identity.public_key },
+                                        { .rank = RANK_OTHER, .public_key = third.public_key } };
+    const size_t count = 3 - (size_t)_i;
+
+    ck_ok(p2p_identity_new(&third));
+    open_with_raw_b_behind_nat(dealer);
+    ck_ok(p2pi_zmq_admit(a.link, count, members + _i));
+    p2pi_zmq_attend(a.link);
+    ck_assert_int_eq(zmq_disconnect(dealer, a.endpoint), 0);
+    wait_idly_for(!p2pi_zmq_has(dealer, ZMQ_POLLOUT) && p2pi_os_connection_id(a.origin) == 0);
+
+    dial_as(idle, &third);
+    wait_idly_for(p2pi_zmq_has(idle, ZMQ_POLLOUT));
+    p2pi_accepted connection;
+
+    ck_assert(p2pi_accepted_find(&connection, a.origin, a.endpoint));
+    ck_ok(p2pi_zmq_admit(a.link, count - 1, members + _i));
+    wait_for(p2pi_accepted_look(&connection) == P2PI_ACCEPTED_CLOSED);
+    zmq_close(dealer);
+    zmq_close(idle);
     zmq_ctx_term(context);
     close_both();
 }
@@ -1283,7 +1439,9 @@ START_TEST(an_honest_neighbour_keeps_its_connection)
 }
 END_TEST
 
-/* 0: a direct connection. 1: the sender is behind NAT. 2: the receiver is. The kernel drops the packets for a time. */
+/*
+ * 0: a direct connection. 1: the sender is behind NAT. 2: the receiver is. The kernel drops the packets for a time.
+ */
 START_TEST(a_long_message_is_unsent_until_it_is_acknowledged)
 {
     party *sender = _i == 2 ? &b : &a;
@@ -1494,7 +1652,9 @@ reserve_port(party *p)
     return fd;
 }
 
-/* The neighbour sees its connection close, and reaches a new link at the same endpoint. 0: TCP, 1: wildcard, 2: ipc. */
+/*
+ * The neighbour sees its connection close, and reaches a new link at the same endpoint. 0: TCP, 1: wildcard, 2: ipc.
+ */
 START_TEST(a_forked_child_does_not_keep_the_endpoint)
 {
     const p2pi_zmq_member members[2] = { { .rank = RANK_A }, { .rank = RANK_B } };
@@ -1808,7 +1968,7 @@ dial_from(void *context, size_t source)
 
     ck_assert(p2pi_zmq_set(dealer, ZMQ_RECONNECT_IVL, -1));
     snprintf(a.endpoint, sizeof a.endpoint, "tcp://127.0.2.%zu:0;%.32s", source, saved.endpoint + strlen("tcp://"));
-    dial_as_b(dealer);
+    dial_as(dealer, &b.identity);
     a = saved;
     return dealer;
 }
@@ -1912,12 +2072,12 @@ START_TEST(a_stranger_ties_up_limited_bytes_at_an_inviter)
     ck_ok(p2p_identity_new(&b.identity));
     ck_ok(p2pi_door_open(&door, &(p2p_meeting){ .identity = &a.identity, .listen_fd = a.fd }, a.endpoint, 1, 0));
     ck_assert(p2pi_zmq_monitor(&monitor, context, stranger, ZMQ_EVENT_DISCONNECTED));
-    dial_as_b(stranger);
+    dial_as(stranger, &b.identity);
     for (int i = 2000; i-- > 0;)
         send_frame(stranger, frame, sizeof frame, i > 0 ? ZMQ_SNDMORE : 0);
     ck_assert_int_eq(zmq_poll(&(zmq_pollitem_t){ monitor, 0, ZMQ_POLLIN, 0 }, 1, 10000), 1);
     p2pi_zmq_socket_close(stranger, monitor);
-    dial_as_b(guest);
+    dial_as(guest, &b.identity);
     send_frame(guest, "knock", 5, 0);
     do
         ck_assert(p2pi_door_receive(door, &delivery, 10000));
@@ -2194,8 +2354,8 @@ listen_locally(party *p, const char *path)
 
 /*
  * The victim is a node (0), a guest (1), a status query (2), or a node that connects to a local socket (3). ZeroMQ
- * would take the session key from uninitialised memory. M_PERTURB fills new blocks with zeros, as a real attacker does
- * by sending long frames beforehand.
+ * would take the session key from uninitialised memory. M_PERTURB fills new blocks with zeros, as a real attacker
+ * does by sending long frames beforehand.
  */
 START_TEST(an_impostor_without_a_key_gets_nothing)
 {
@@ -2234,8 +2394,8 @@ has_ended(int fd)
 }
 
 /*
- * The tunnel checks only streams that announce CURVE, so ZeroMQ must refuse all others: ZMTP 1.0 without a version (0)
- * and with one (1), ZMTP 2.0 (2), and the mechanism NULL (3). Each stream has a complete handshake and a message.
+ * The tunnel checks only streams that announce CURVE, so ZeroMQ must refuse all others: ZMTP 1.0 without a version
+ * (0) and with one (1), ZMTP 2.0 (2), and the mechanism NULL (3). Each stream has a complete handshake and a message.
  */
 START_TEST(an_impostor_cannot_choose_a_protocol_without_keys)
 {
@@ -2505,6 +2665,8 @@ zmq_link_suite(void)
     tcase_add_loop_test(tc, an_honest_neighbour_keeps_its_connection, 0, 2);
     if (HAS_BYTE_COUNTS) {
         tcase_add_test(tc, further_connections_share_one_limit);
+        tcase_add_test(tc, an_overflow_does_not_count_against_the_next_key);
+        tcase_add_test(tc, an_incomplete_message_ends_with_its_key);
         tcase_add_test(tc, a_second_connection_of_a_stranger_closes_the_first);
         tcase_add_test(tc, a_stranger_cannot_hold_more_than_a_handshake);
     }
@@ -2513,6 +2675,8 @@ zmq_link_suite(void)
     tcase_add_test(tc, a_busy_node_behind_nat_gets_the_last_messages);
     tcase_add_loop_test(tc, a_removed_member_gets_the_last_messages_and_is_no_longer_heard, 0, 3);
     tcase_add_loop_test(tc, unread_messages_do_not_pass_to_the_next_key, 0, 2);
+    tcase_add_test(tc, an_unread_handshake_does_not_pass_to_the_next_key);
+    tcase_add_loop_test(tc, a_reused_descriptor_does_not_protect_a_removed_member, 0, 2);
     tcase_add_test(tc, a_neighbour_is_not_lost_in_the_middle_of_its_last_message);
     tcase_add_loop_test(tc, a_long_message_in_one_frame_ends_its_connection, 0, 2);
     tcase_add_test(tc, a_failed_handshake_does_not_end_the_wait_for_the_last_messages);

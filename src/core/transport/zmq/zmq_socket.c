@@ -215,20 +215,35 @@ p2pi_zmq_monitor(void **out, void *context, void *socket, int events)
            zmq_connect(*out, where) == 0;
 }
 
+static bool
+has_text(zmq_msg_t *frame, const char *text)
+{
+    return zmq_msg_size(frame) == strlen(text) && memcmp(zmq_msg_data(frame), text, strlen(text)) == 0;
+}
+
+/* An event has two frames: its number and value, and its endpoint. With endpoint NULL, every event matches. */
+int
+p2pi_zmq_event_at(void *monitor, const char *endpoint, int *value)
+{
+    uint16_t event = 0;
+    zmq_msg_t frame, where;
+
+    zmq_msg_init(&frame);
+    zmq_msg_init(&where);
+    while (event == 0 && p2pi_zmq_take(monitor, &frame) && p2pi_zmq_take(monitor, &where))
+        if (endpoint == NULL || has_text(&where, endpoint)) {
+            memcpy(&event, zmq_msg_data(&frame), sizeof event);
+            memcpy(value, (const char *)zmq_msg_data(&frame) + sizeof event, sizeof *value);
+        }
+    zmq_msg_close(&frame);
+    zmq_msg_close(&where);
+    return event;
+}
+
 int
 p2pi_zmq_event(void *monitor, int *value)
 {
-    uint16_t event = 0;
-    zmq_msg_t frame;
-
-    zmq_msg_init(&frame);
-    if (p2pi_zmq_take(monitor, &frame)) {
-        memcpy(&event, zmq_msg_data(&frame), sizeof event);
-        memcpy(value, (const char *)zmq_msg_data(&frame) + sizeof event, sizeof *value);
-        p2pi_zmq_skip(monitor);
-    }
-    zmq_msg_close(&frame);
-    return event;
+    return p2pi_zmq_event_at(monitor, NULL, value);
 }
 
 bool
