@@ -100,6 +100,15 @@ check "so has a stop before a given tolerance" stopped 1 "not converged" --toler
 check "a run without a tolerance misses none" stopped 0 unchecked
 check "nor does a run with minibatches" stopped 0 approximate --tolerance auto --data sample:heart --problem logistic --batch 4
 
+# The iterates of SGD differ in every round, so the files are equal only if they hold the average.
+stopped_training() {
+    local_swarm training --method auto --tolerance auto --data sample:heart --problem logistic --batch 4 || return 1
+    all_sites && "$P2POPT" stop control-0 || return 1
+    expect_exit 0 $pid0 $pid1 $pid2 || return 1
+    cmp results/node-0.npy results/node-1.npy && cmp results/node-0.npy results/node-2.npy
+}
+check "after a stop, all sites of a training run write the averaged model" stopped_training
+
 # leaves OPTION...
 leaves() {
     local_swarm "leaves-$n" --method cold:step=1e-7 --tolerance auto "$@" || return 1

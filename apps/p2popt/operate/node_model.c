@@ -66,8 +66,10 @@ node_model_choose(node_outcome *o, const last_model *kept)
     o->round = o->last->round;
     /* A certificate refers to the model after the final passes, which also follow a stop. */
     const bool has_certificate = p2p_verdict_has_posts(&verdict) && verdict.proof != P2P_PROOF_TOO_FEW_POSTS;
+    /* After a stop, the node may also return the mean of all models, or the last point that passed a descent test. */
+    const bool has_other_point = end == P2P_END_STOPPED && o->x.data != NULL && o->x.data != kept->source;
 
-    if (end >= P2P_END_STOPPED && kept->round > 0 && !has_certificate) {
+    if (end >= P2P_END_STOPPED && kept->round > 0 && !has_certificate && !has_other_point) {
         o->x = p2p_view_of(kept->x);
         o->round = kept->round;
     }

@@ -31,7 +31,10 @@ typedef struct {
     bool is_incomplete; /* the totals of `last` may lack those of earlier processes */
 } node_outcome;
 
-/** Set x and round. A run that ends early takes the kept model, because its iterate may be partial or not finite. */
+/**
+ * Set x and round. If a run ends early with its iterate as the result, it takes the kept model instead, because that
+ * iterate may be partial or not finite.
+ */
 void node_model_choose(node_outcome *outcome, const last_model *kept);
 /** Write FOLDER/model.json. The outcome must have a model. */
 p2p_status node_model_write(const node_outcome *outcome, const char *folder);

@@ -6,6 +6,7 @@
 void
 last_model_take(last_model *self, p2p_view x, p2p_dtype type, uint32_t round)
 {
+    self->source = x.data;
     if (x.data == NULL || p2p_vec_first_nonfinite(x) < x.dim)
         return;
     if (self->x.data == NULL)

@@ -8,6 +8,7 @@
 typedef struct {
     p2p_vec x;
     uint32_t round;
+    const void *source; /* the address of the latest iterate, finite or not. It is only compared */
 } last_model;
 
 /** Keep a copy of x with this type, unless x is empty or not finite, or there is no memory. */
