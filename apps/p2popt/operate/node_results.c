@@ -96,9 +96,12 @@ print_quality(const node_outcome *o, const p2p_verdict *verdict)
     else if (!isnan(r->value))
         summary_field("Objective", "%.3g on this node's data only", r->value);
     summary_print_bound(verdict, p2p_node_end(o->node));
-    /* The usual text recommends another tolerance, which would not help a node that has left. */
+    /* The usual text recommends another tolerance, which would not help a node that has left or never started. */
     if (p2p_node_end(o->node) == P2P_END_LEFT && p2p_verdict_lacks_check(verdict))
         summary_field("Verdict", "%s: this node left before the end of the run", p2p_outcome_name(verdict->outcome));
+    else if (o->x.data == NULL)
+        summary_field("Verdict", "%s: this node has no result, because it ended before its first round",
+                      p2p_outcome_name(verdict->outcome));
     else if (!is_certified || swarm_has_seats(o->swarm))
         summary_print_verdict(verdict);
     summary_print_restart(verdict);
