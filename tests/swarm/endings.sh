@@ -140,6 +140,17 @@ service_leaves() {
 }
 check "in continuous mode, SIGTERM is a normal end" service_leaves
 
+service_restarts_alone() {
+    local_swarm alone --rounds never --method auto --tolerance auto --data sample:heart --problem logistic || return 1
+    site 0 && site 1 && site 2 && wait_for 120 test -s results/node-2.npy || return 1
+    "$P2POPT" stop control-0 && expect_exit 0 $pid0 $pid1 $pid2 || return 1
+    site 2 && logs 2 "no neighbour is connected" || return 1
+    "$P2POPT" stop control-2 && expect_exit 1 $pid2 || return 1
+    said 2.out "includes 1 of 3 sites, and lacks nodes 0, 1" "failed sites: node 0" "latest converged model" || return 1
+    ! grep "node 2 at" 2.out
+}
+check "a site that restarts alone lists the others as absent" service_restarts_alone
+
 # The step size is far too large, so the only node diverges.
 service_fails() {
     local_swarm failing --nodes 1 --rounds never --method dgd:step=1e6 || return 1
