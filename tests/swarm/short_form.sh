@@ -169,6 +169,15 @@ node_is_brief() {
     grep "parameters: .*=" 2.err && ! grep "parameters: .*[1-9][0-9]\{4\}" 2.err
 }
 check "a node logs its parameters with three digits, and names its results" node_is_brief
+# factorises NAMES CELLS: the table has a row, a column and a rating.
+factorises() {
+    table 60 "$1" "$2" >ratings.csv || return 1
+    "$P2POPT" run ratings.csv --label rating --problem matfac:rows=60,cols=5 --transport sim --rounds 20 --tolerance 0 \
+        --output "factors-$n" 2>err
+    is $? 0 status && said err "csv:label=rating,missing=drop:ratings.csv"
+}
+check "the indices of a matrix factorisation are not standardised" factorises user,item,rating 'j % 12, j % 5, x'
+check "nor are they left out as identifiers" factorises user_id,item_id,rating 'j, j % 5, x'
 elsewhere() {
     ! "$P2POPT" init /none/mine.csv --label ill --nodes 3 --output e 2>err && said err "name the problem" &&
         "$P2POPT" init /none/mine.csv --label ill --nodes 3 --output e --problem logistic &&

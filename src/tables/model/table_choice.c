@@ -44,11 +44,21 @@ is_given(const chooser *self, const char *key)
     return p2pi_spec_has_key(self->origin.options, key);
 }
 
+/* Returns true if the features are the row and the column of a matrix entry, which must stay as they are. */
+static bool
+has_index_columns(const chooser *self)
+{
+    p2p_spec problem;
+
+    return p2pi_problem_spec(self->choice.problem_spec.s, &problem) == P2P_OK &&
+           strcmp(problem.row->name, "matfac") == 0;
+}
+
 /* Scaling moves the origin, which only an intercept can undo. */
 static bool
 adds_scale(const chooser *self)
 {
-    return !is_given(self, "scale") &&
+    return !is_given(self, "scale") && !has_index_columns(self) &&
            !(p2p_spec_traits("problem", self->choice.problem_spec.s) & P2P_SPEC_NO_INTERCEPT);
 }
 
@@ -288,6 +298,9 @@ verdict_of(const chooser *self, size_t i)
 
     if (self->gap_roles[i] == P2PI_GAPS_TOO_MANY)
         return P2PI_COLUMN_GAPS;
+    /* Both indices are needed beside the label, even if they are constant or have names such as user_id. */
+    if (self->survey.table.roles.count == 3 && verdict != P2PI_COLUMN_SPOILED && has_index_columns(self))
+        return P2PI_COLUMN_PLAIN;
     if (verdict == P2PI_COLUMN_IDENTIFIER || verdict == P2PI_COLUMN_FREE_TEXT)
         return is_given(self, "use") ? P2PI_COLUMN_PLAIN : verdict;
     return self->rule.own && (verdict == P2PI_COLUMN_EMPTY || verdict == P2PI_COLUMN_CONSTANT) ? P2PI_COLUMN_PLAIN
