@@ -96,6 +96,17 @@ def test_an_application_driven_loop_may_submit_bad_minibatches(settings):
     assert p2popt.simulate(3, rounds=150, **settings).run(work) == [(True, 1), (True, 0), (True, 0)]
 
 
+def test_first_gradients_that_hide_the_minibatches_are_explained():
+    """The test for noise cannot compare two gradients if one is NaN, so no site recognises its minibatches."""
+
+    def sites():
+        return [site(rank, lambda call: np.nan if call == 0 else 1) for rank in range(4)]
+
+    with pytest.raises(p2popt.InvalidArgument, match="set `batch`.*first gradient is not finite"):
+        p2popt.minimize(None, np.zeros(12), jac=sites(), rounds=150)
+    assert train(sites()).success
+
+
 @pytest.mark.parametrize("rounds, first", [(150, 100), (3, 0)])
 def test_a_site_whose_gradients_stay_bad_fails(rounds, first):
     with pytest.raises(p2popt.Diverged, match="too many bad minibatches.*not finite"):
