@@ -77,3 +77,8 @@ def test_an_integer_is_the_shape_of_a_layer():
     assert result.x == pytest.approx([0, 1, 0, 1], abs=1e-4)
     with pytest.raises(p2popt.InvalidArgument, match=r"layers is \[2, 2\]: expected a dict"):
         p2popt.solve_vi(F, X0, layers=[2, 2])
+
+
+def test_minimize_explains_the_number_of_nodes():
+    with pytest.raises(p2popt.InvalidArgument, match="nodes is not an argument.*list of functions"):
+        p2popt.minimize(None, X0, jac=F, nodes=8)
