@@ -78,6 +78,13 @@ def _form(hint: Any) -> tuple[Callable[[Any], bool], str]:
     return lambda value: isinstance(value, classes), words
 
 
+def check_string(name: str, value: str) -> str:
+    """Return the value, unless the library would see only its beginning."""
+    if "\0" in value:
+        raise InvalidArgument(f"{name} is {reprlib.repr(value)}: expected a string without a null character")
+    return value
+
+
 def check_arguments(function: Callable[..., Any], values: Mapping[str, Any], besides: Sequence[str] = ()) -> None:
     """Call this first, with locals(). A decorator would add a frame between the caller and its warnings.
 
@@ -88,6 +95,8 @@ def check_arguments(function: Callable[..., Any], values: Mapping[str, Any], bes
             fits, words = _form(hint)
             if not fits(values[name]):
                 raise WrongType(f"{name} is {reprlib.repr(values[name])}: expected {words}")
+            if isinstance(values[name], str):
+                check_string(name, values[name])
 
 
 def shapes_of(layers: Layers) -> dict[str, tuple[int, ...]]:

@@ -5,7 +5,7 @@ import os
 from typing import Any, Callable, ContextManager, Iterator, Sequence
 
 from . import _launch, _meeting, _units
-from ._arguments import check_arguments
+from ._arguments import check_arguments, check_string
 from ._library import ffi, lib, text
 from ._member import names_own_compressor
 from .errors import InvalidArgument, Refused, check, new
@@ -16,11 +16,12 @@ Setting = str | int | float | bool | Topology
 
 
 def _key(name: str) -> bytes:
-    return name.replace("_", "-").encode()
+    return check_string("the name of a setting", name).replace("_", "-").encode()
 
 
 def _value(value: Setting) -> bytes:
-    return str(int(value) if isinstance(value, bool) else getattr(value, "spec", value)).encode()
+    word = str(int(value) if isinstance(value, bool) else getattr(value, "spec", value))
+    return check_string("a setting", word).encode()
 
 
 class Host:

@@ -82,3 +82,9 @@ def test_an_integer_is_the_shape_of_a_layer():
 def test_minimize_explains_the_number_of_nodes():
     with pytest.raises(p2popt.InvalidArgument, match="nodes is not an argument.*list of functions"):
         p2popt.minimize(None, X0, jac=F, nodes=8)
+
+
+@pytest.mark.parametrize("keywords", [{"topology": "ring\0x"}, {"topology\0x": "ring"}, {"set": "simplex\0x"}])
+def test_a_null_character_does_not_truncate_a_string(keywords):
+    with pytest.raises(p2popt.InvalidArgument, match="null character"):
+        p2popt.minimize(None, X0, jac=F, **keywords)
