@@ -11,7 +11,7 @@ from typing import Any, Callable, Mapping, Sequence
 import numpy as np
 from numpy.typing import ArrayLike, DTypeLike
 
-from .errors import InvalidArgument
+from .errors import InvalidArgument, WrongType
 
 Layers = Mapping[str, int | Sequence[int]]
 
@@ -27,10 +27,6 @@ _SIMPLE: dict[Any, tuple[Any, str]] = {
     np.ndarray: (np.ndarray, "a NumPy array"),
     abc.Callable: (abc.Callable, "a function"),
 }
-
-
-class WrongType(InvalidArgument, TypeError):
-    """An argument does not have the form that its annotation declares."""
 
 
 def _is_array(value: Any) -> bool:

@@ -16,6 +16,10 @@ class InvalidArgument(Error, ValueError):
     """A value or a spec is invalid. The message names the allowed values."""
 
 
+class WrongType(InvalidArgument, TypeError):
+    """An argument does not have the form that its annotation declares."""
+
+
 class NotSupported(Error, ValueError):
     """The values are valid, but their combination is not supported."""
 

@@ -75,7 +75,7 @@ def test_an_integer_is_the_shape_of_a_layer():
     """The mean operator is x - (0, 1, 2, 3), whose halves both project onto the vertex (0, 1)."""
     result = p2popt.solve_vi(F, X0, layers={"u": 2, "v": np.int64(2)}, set="simplex|simplex")
     assert result.x == pytest.approx([0, 1, 0, 1], abs=1e-4)
-    with pytest.raises(p2popt.InvalidArgument, match=r"layers is \[2, 2\]: expected a dict"):
+    with pytest.raises(p2popt.WrongType, match=r"layers is \[2, 2\]: expected a dict"):
         p2popt.solve_vi(F, X0, layers=[2, 2])
 
 
