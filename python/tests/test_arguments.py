@@ -88,3 +88,9 @@ def test_minimize_explains_the_number_of_nodes():
 def test_a_null_character_does_not_truncate_a_string(keywords):
     with pytest.raises(p2popt.InvalidArgument, match="null character"):
         p2popt.minimize(None, X0, jac=F, **keywords)
+
+
+def test_an_error_in_the_bounds_names_no_internal_function():
+    with pytest.raises(p2popt.InvalidArgument) as error:
+        p2popt.minimize(None, X0, jac=F, bounds=[(1, 0)])
+    assert "problem_of" not in str(error.value)

@@ -307,10 +307,10 @@ p2pi_problem_from(p2pi_problem_of *problem_of, void *user, size_t rank, p2p_prob
     p2p_status st = P2PI_CALLBACK(problem_of(user, rank, out));
 
     if (st == P2P_OK && *out == NULL)
-        st = p2p_fail(P2P_EINVAL, "returned P2P_OK without a problem");
+        st = p2p_fail(P2P_EINVAL, "problem_of returned P2P_OK without a problem");
     if (st == P2P_OK)
         return P2P_OK;
-    return p2pi_fail_context(st, "node %zu: problem_of", rank);
+    return p2pi_fail_context(st, "node %zu", rank);
 }
 
 p2p_status
