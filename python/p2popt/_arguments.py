@@ -11,7 +11,7 @@ from typing import Any, Callable, Mapping, Sequence
 import numpy as np
 from numpy.typing import ArrayLike, DTypeLike
 
-from .errors import InvalidArgument
+from .errors import InvalidArgument, WrongType
 
 Layers = Mapping[str, int | Sequence[int]]
 
@@ -27,10 +27,6 @@ _SIMPLE: dict[Any, tuple[Any, str]] = {
     np.ndarray: (np.ndarray, "a NumPy array"),
     abc.Callable: (abc.Callable, "a function"),
 }
-
-
-class WrongType(InvalidArgument, TypeError):
-    """An argument does not have the form that its annotation declares."""
 
 
 def _is_array(value: Any) -> bool:
@@ -78,6 +74,13 @@ def _form(hint: Any) -> tuple[Callable[[Any], bool], str]:
     return lambda value: isinstance(value, classes), words
 
 
+def check_string(name: str, value: str) -> str:
+    """Return the value, unless the library would see only its beginning."""
+    if "\0" in value:
+        raise InvalidArgument(f"{name} is {reprlib.repr(value)}: expected a string without a null character")
+    return value
+
+
 def check_arguments(function: Callable[..., Any], values: Mapping[str, Any], besides: Sequence[str] = ()) -> None:
     """Call this first, with locals(). A decorator would add a frame between the caller and its warnings.
 
@@ -88,6 +91,8 @@ def check_arguments(function: Callable[..., Any], values: Mapping[str, Any], bes
             fits, words = _form(hint)
             if not fits(values[name]):
                 raise WrongType(f"{name} is {reprlib.repr(values[name])}: expected {words}")
+            if isinstance(values[name], str):
+                check_string(name, values[name])
 
 
 def shapes_of(layers: Layers) -> dict[str, tuple[int, ...]]:

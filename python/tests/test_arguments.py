@@ -75,5 +75,22 @@ def test_an_integer_is_the_shape_of_a_layer():
     """The mean operator is x - (0, 1, 2, 3), whose halves both project onto the vertex (0, 1)."""
     result = p2popt.solve_vi(F, X0, layers={"u": 2, "v": np.int64(2)}, set="simplex|simplex")
     assert result.x == pytest.approx([0, 1, 0, 1], abs=1e-4)
-    with pytest.raises(p2popt.InvalidArgument, match=r"layers is \[2, 2\]: expected a dict"):
+    with pytest.raises(p2popt.WrongType, match=r"layers is \[2, 2\]: expected a dict"):
         p2popt.solve_vi(F, X0, layers=[2, 2])
+
+
+def test_minimize_explains_the_number_of_nodes():
+    with pytest.raises(p2popt.InvalidArgument, match="nodes is not an argument.*list of functions"):
+        p2popt.minimize(None, X0, jac=F, nodes=8)
+
+
+@pytest.mark.parametrize("keywords", [{"topology": "ring\0x"}, {"topology\0x": "ring"}, {"set": "simplex\0x"}])
+def test_a_null_character_does_not_truncate_a_string(keywords):
+    with pytest.raises(p2popt.InvalidArgument, match="null character"):
+        p2popt.minimize(None, X0, jac=F, **keywords)
+
+
+def test_an_error_in_the_bounds_names_no_internal_function():
+    with pytest.raises(p2popt.InvalidArgument) as error:
+        p2popt.minimize(None, X0, jac=F, bounds=[(1, 0)])
+    assert "problem_of" not in str(error.value)

@@ -40,6 +40,16 @@ leaves_while_waiting() {
 }
 check "a site that leaves before the first round reports no objective" leaves_while_waiting
 
+# stopped_while_waiting OPTION...
+stopped_while_waiting() {
+    local_swarm "unstarted-$n" "$@" || return 1
+    site 0 && wait_for 60 test -S control-0 && "$P2POPT" stop control-0 || return 1
+    expect_exit 1 $pid0 || return 1
+    said 0.out "stopped after 0 rounds" "not converged" && ! grep "set the tolerance" 0.out
+}
+check "a site that is stopped before the first round fails, even without a tolerance" stopped_while_waiting
+check "so it does in a training run" stopped_while_waiting --tolerance auto --data sample:heart --problem logistic --batch 4
+
 printed_stop() {
     local_swarm printed 2>"$work/notes" || return 1
     all_sites || return 1
@@ -100,6 +110,15 @@ check "so has a stop before a given tolerance" stopped 1 "not converged" --toler
 check "a run without a tolerance misses none" stopped 0 unchecked
 check "nor does a run with minibatches" stopped 0 approximate --tolerance auto --data sample:heart --problem logistic --batch 4
 
+# The iterates of SGD differ in every round, so the files are equal only if they hold the average.
+stopped_training() {
+    local_swarm training --method auto --tolerance auto --data sample:heart --problem logistic --batch 4 || return 1
+    all_sites && "$P2POPT" stop control-0 || return 1
+    expect_exit 0 $pid0 $pid1 $pid2 || return 1
+    cmp results/node-0.npy results/node-1.npy && cmp results/node-0.npy results/node-2.npy
+}
+check "after a stop, all sites of a training run write the averaged model" stopped_training
+
 # leaves OPTION...
 leaves() {
     local_swarm "leaves-$n" --method cold:step=1e-7 --tolerance auto "$@" || return 1
@@ -120,6 +139,17 @@ service_leaves() {
     is "$status" 0 status
 }
 check "in continuous mode, SIGTERM is a normal end" service_leaves
+
+service_restarts_alone() {
+    local_swarm alone --rounds never --method auto --tolerance auto --data sample:heart --problem logistic || return 1
+    site 0 && site 1 && site 2 && wait_for 120 test -s results/node-2.npy || return 1
+    "$P2POPT" stop control-0 && expect_exit 0 $pid0 $pid1 $pid2 || return 1
+    site 2 && logs 2 "no neighbour is connected" || return 1
+    "$P2POPT" stop control-2 && expect_exit 1 $pid2 || return 1
+    said 2.out "includes 1 of 3 sites, and lacks nodes 0, 1" "failed sites: node 0" "latest converged model" || return 1
+    ! grep "node 2 at" 2.out
+}
+check "a site that restarts alone lists the others as absent" service_restarts_alone
 
 # The step size is far too large, so the only node diverges.
 service_fails() {
