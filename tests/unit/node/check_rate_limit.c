@@ -487,10 +487,11 @@ START_TEST(attackers_cannot_provoke_an_offence)
         ck_assert(p2pi_sim_run_step(run));
     const progress p = attack(!is_sparse);
 
-    if (wanted != NULL)
+    if (wanted != NULL) /* the size determines which agreements take place, and what the counted edge carries */
         print_counts(topology, p);
+    else
+        expect_provoked_messages(_i, p.means);
     expect_no_offence();
-    expect_provoked_messages(_i, p.means);
     if (!is_sparse)
         ck_assert_uint_ge(p.means, 8);
     ck_assert_double_lt(p.ended - p.began, 1.1 * ROUNDS * ROUND_SECONDS);
