@@ -128,6 +128,22 @@ def test_an_attempt_does_not_hold_up_a_far_start():
     assert_allclose(result.x, 1, rtol=1e-6)
 
 
+@pytest.mark.parametrize("side", [1, -1])
+def test_an_attempt_approaches_a_barrier(side):
+    """Each entry minimises w (x / best - log x), or its mirror image, from over a thousand times its solution.
+
+    Every full Newton step ends on the bound, where the gradient is about 1e12. Eleven steps that halve x reach the
+    solution, so that a run takes about 150 rounds. Without them, it takes about 700.
+    """
+    random = np.random.default_rng(0)
+    best, weights = side * random.uniform(0.5, 2, 600), random.uniform(0.5, 1.5, (3, 600))
+    gradients = [lambda x, w=w: w * (1 / best - 1 / x) for w in weights]
+    bounds = [(1e-12, None) if side > 0 else (None, -1e-12)]
+    result = p2popt.minimize(None, side * random.uniform(1500, 3000, 600), jac=gradients, bounds=bounds, rounds=400)
+    assert result.success and result.verdict.has_newton_restart
+    assert_allclose(result.x, best, rtol=1e-6)
+
+
 @pytest.mark.parametrize("seed", range(3))
 def test_overshooting_rounds_get_an_attempt(seed):
     """Cubic springs join random pairs of variables, and a weak pull towards 1 makes x = 1 the only minimum.

@@ -41,6 +41,10 @@ static const double JAM_RISE = 1e3;
 static const double SLOWEST_FALL = 4, FASTEST_FALL = 1e3;
 /* The trust radius shrinks and grows by this factor, and so does the damping until the step is within it. */
 static const double RADIUS_FACTOR = 3;
+/* Next to a barrier, a step covers at most this fraction of the distance to each bound. */
+static const double BOUNDARY_FRACTION = 0.5;
+/* A barrier makes the slope at the end of a step at least this many times as steep as at its start. */
+static const double BARRIER_SLOPE = 1e3;
 /* The subproblem reduces its residual by this factor. */
 static const double INNER_SHARE = 1e-8;
 /* The Jacobian is measured again if the error of the linear model exceeds this share of the previous residual. */
@@ -84,6 +88,7 @@ p2pi_josephy_newton_new(const p2pi_jacobian_probes *jacobian)
     memcpy(self->t, jacobian->t, dim * sizeof *self->t);
     self->jacobian = jacobian;
     self->state = P2PI_WANTS_JACOBIAN;
+    self->needs_scales = true;
     self->error = self->radius = INFINITY;
     self->simplices = count_simplices(jacobian->problem);
     return self;
@@ -223,6 +228,19 @@ orthant_limits(const p2pi_josephy_newton *self, size_t k)
     return (p2pi_limits){ limits.lower, fmin(limits.upper, 0), -limits.l1 };
 }
 
+/* Returns the range within which entry k of the trial point must lie. */
+static p2pi_limits
+step_limits(const p2pi_josephy_newton *self, size_t k)
+{
+    p2pi_limits limits = orthant_limits(self, k);
+
+    if (self->is_interior) {
+        limits.lower = self->x[k] + BOUNDARY_FRACTION * (limits.lower - self->x[k]);
+        limits.upper = self->x[k] + BOUNDARY_FRACTION * (limits.upper - self->x[k]);
+    }
+    return limits;
+}
+
 /* Returns g_k with the 1-norm, and without the constant part of a simplex. */
 static double
 force_of(const p2pi_josephy_newton *self, const double *g, size_t k)
@@ -296,8 +314,8 @@ start_subproblem(p2pi_josephy_newton *self)
     fill_matrix(self);
     for (size_t i = 0; i < dim_of(self); i++) {
         vi->f[i] = self->t[i] * force_of(self, self->f, i);
-        vi->lower[i] = (orthant_limits(self, i).lower - self->x[i]) / self->t[i];
-        vi->upper[i] = (orthant_limits(self, i).upper - self->x[i]) / self->t[i];
+        vi->lower[i] = (step_limits(self, i).lower - self->x[i]) / self->t[i];
+        vi->upper[i] = (step_limits(self, i).upper - self->x[i]) / self->t[i];
     }
     p2pi_affine_vi_start(vi, 1 / sqrt(fmin(self->damping, 1)), tolerance);
     return !is_new || p2pi_affine_vi_analyse(vi, &self->account);
@@ -316,9 +334,9 @@ trial_entry(const p2pi_josephy_newton *self, size_t k)
     const p2pi_affine_vi *vi = self->subproblem;
 
     if (vi->solution[k] <= vi->lower[k])
-        return orthant_limits(self, k).lower;
+        return step_limits(self, k).lower;
     if (vi->solution[k] >= vi->upper[k])
-        return orthant_limits(self, k).upper;
+        return step_limits(self, k).upper;
     return self->x[k] + self->t[k] * vi->solution[k];
 }
 
@@ -381,6 +399,7 @@ begin_steps(p2pi_josephy_newton *self)
     memcpy(self->first, self->x, dim_of(self) * sizeof *self->x);
     self->first_residual = self->mark.residual = self->residual;
     self->first_rounding = p2pi_josephy_newton_rounding(self);
+    self->needs_scales = false;
     self->damping =
         p2pi_clip(self->residual / (free_size(self) + DBL_MIN), p2pi_josephy_newton_least_damping(self), 1);
 }
@@ -409,6 +428,33 @@ is_acceptable(const p2pi_josephy_newton *self, double step, double residual)
     if (after - before < -step * (self->damping * step + p2pi_josephy_newton_rounding(self) / GAIN))
         return false;
     return residual <= self->residual / 2 || after <= -before / 2;
+}
+
+/* Returns true if a step of a minimisation has taken an entry onto a bound, and the objective rises steeply there. */
+static bool
+has_hit_barrier(const p2pi_josephy_newton *self)
+{
+    if (!is_minimisation(self) || slope_along_step(self, self->g) < -BARRIER_SLOPE * slope_along_step(self, self->f))
+        return false;
+    for (size_t k = 0; k < dim_of(self); k++)
+        if (self->y[k] != self->x[k] && p2pi_is_at_limit(p2pi_limits_of(self->jacobian->problem, k), self->y[k]))
+            return true;
+    return false;
+}
+
+/*
+ * Accept a step towards a barrier. The curvature there grows by orders of magnitude, so the scales and everything that
+ * was measured in them start afresh. Test: test_an_attempt_approaches_a_barrier.
+ */
+static void
+accept_interior_step(p2pi_josephy_newton *self)
+{
+    accept_as_base(self);
+    self->has_met_barrier = self->needs_scales = true;
+    self->error = self->radius = INFINITY;
+    self->mark.step = self->steps;
+    self->mark.distance = 0;
+    self->idle_steps = 0;
 }
 
 /* Returns the residual of y in the damped problem. It is 0 if the linear model was exact. */
@@ -534,15 +580,23 @@ judge_trial(p2pi_josephy_newton *self)
 {
     const double before = self->residual, step = distance(self, self->y, self->x);
     const double now = p2pi_josephy_newton_trial_residual(self);
-    const bool was_idle = is_idle(self, now);
+    const bool was_idle = is_idle(self, now), was_interior = self->is_interior;
+    const bool is_accepted = !isinf(now) && is_acceptable(self, step, now);
 
+    self->is_interior = !is_accepted && !was_interior && has_hit_barrier(self);
+    if (self->is_interior)
+        return false;
+    if (is_accepted && was_interior) {
+        accept_interior_step(self);
+        return true;
+    }
     self->idle_steps += was_idle;
     self->longest_step = fmax(self->longest_step, step);
     if (self->subproblem->has_jammed && now > before / 2) {
         reject_trial(self, step, fmin(JAM_RISE * self->damping, 1));
         return false;
     }
-    if (isinf(now) || !is_acceptable(self, step, now)) {
+    if (!is_accepted) {
         reject_trial(self, step, DAMPING_RISE * self->damping);
         return false;
     }
@@ -645,7 +699,8 @@ p2pi_josephy_newton_is_ahead(const p2pi_josephy_newton *self)
 
     if (!is_minimisation(self) || self->mark.step == 0 || may_follow_ray)
         return false;
-    return fmin(self->residual / self->first_residual, self->first_residual / self->mark.distance) < GAIN;
+    return self->has_met_barrier ||
+           fmin(self->residual / self->first_residual, self->first_residual / self->mark.distance) < GAIN;
 }
 
 bool
@@ -751,7 +806,7 @@ next_state(p2pi_josephy_newton *self)
         is_stale = judge_trial(self);
     else if (!has_all_terms(self))
         return P2PI_HAS_FAILED;
-    else if (self->steps == 0)
+    if (self->needs_scales && self->state == P2PI_WANTS_JACOBIAN && has_all_terms(self))
         begin_steps(self);
     if (was_trial && self->state == P2PI_WANTS_JACOBIAN) /* its pattern may have changed */
         p2pi_affine_vi_destroy(&self->subproblem);

@@ -14,8 +14,12 @@
  * of a step decide whether it descends. The attempt continues while it makes progress, and its last point is useful
  * even if it has not converged.
  *
+ * Damping cannot keep all entries away from a bound at which the objective has a barrier, such as -log x. A step that
+ * runs into one is therefore repeated with the fraction-to-the-boundary rule of interior-point methods.
+ *
  * Sources: Facchinei, Pang, "Finite-Dimensional Variational Inequalities and Complementarity Problems", 7.3 and 12.3.
- * Nocedal, Wright, "Numerical Optimization", 2006, 4.1 and 4.3. Hager, Zhang, SIAM J. Optim. 16, 2005, section 4.
+ * Nocedal, Wright, "Numerical Optimization", 2006, 4.1, 4.3 and 19.2. Hager, Zhang, SIAM J. Optim. 16, 2005,
+ * section 4.
  */
 #ifndef P2PI_JOSEPHY_NEWTON_H
 #define P2PI_JOSEPHY_NEWTON_H
@@ -56,6 +60,9 @@ typedef struct p2pi_josephy_newton {
     bool is_trial;                   /* y is a trial point, and otherwise x */
     bool is_drifting; /* the latest steps have followed a direction that is flatter than the damping or J resolves */
     bool is_linear;   /* along it, F agreed with J to within the rounding errors of J */
+    bool is_interior; /* the step to y may cover only a fraction of the distance to the bounds */
+    bool has_met_barrier; /* such a step has been accepted */
+    bool needs_scales;    /* the steps begin, or begin again, with the next Jacobian */
     unsigned steps, idle_steps;
     unsigned late_hessians; /* measured although the error was already small */
     struct {
