@@ -164,6 +164,32 @@ def test_overshooting_rounds_get_an_attempt(seed):
     assert_allclose(result.x, 1, rtol=1e-4)
 
 
+def test_a_saturated_loss_is_not_stretched():
+    """A banded pseudo-Huber regression starts so far away that almost every residual is in the linear part.
+
+    With second-order=no, it takes about 500 rounds. The default must not stretch the directions that look flat there,
+    because it then keeps overshooting, and was still far from the minimum after 3,000 rounds.
+    """
+    random = np.random.default_rng(33008)
+    dim = round(150 * (5000 / 150) ** random.random())  # 2,602
+    rows = np.repeat(np.arange(4 * dim), 5)
+    columns = (rows // 4 + random.integers(12, size=rows.size)) % dim
+    A = sparse.csr_matrix((random.normal(size=rows.size) / 5**0.5, (rows, columns)))
+    best, ridge = random.normal(size=dim), 10 ** random.uniform(-4, -2)
+    labels = A @ best + 0.3 * random.normal(size=4 * dim)
+    start = best + 100 * random.uniform(0.3, 1) * random.normal(size=dim)
+    sites = [(A[own], A[own].T.tocsr(), labels[own]) for own in np.array_split(np.arange(4 * dim), 3)]
+
+    def gradient(x, matrix, transpose, y):
+        residuals = matrix @ x - y
+        return transpose @ (residuals / np.hypot(1, residuals)) + ridge * x
+
+    tilt = np.mean([gradient(best, *site) for site in sites], 0)  # makes `best` the minimum
+    result = p2popt.minimize(None, start, jac=[lambda x, s=s: gradient(x, *s) - tilt for s in sites], rounds=1500)
+    assert result.success
+    assert_allclose(result.x, best, rtol=0, atol=1e-4)
+
+
 def test_a_singular_minimum_needs_no_dense_hessian():
     """Only a quartic term resists a common displacement. Each cycle with a dense Hessian would take 200 rounds."""
     best = 1 + np.sin(np.arange(180) / 15)
