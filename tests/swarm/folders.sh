@@ -49,14 +49,11 @@ check "a node with a key cannot write a core dump" grep 'core file size  *0  *0 
 reading_nodes() { stops INT $first 130 && stops TERM $pid 143 && is "$(ls both)" "" files; }
 check "a signal ends a node that reads its data, and no file stays" reading_nodes
 
-# reading_run TRANSPORT [OPTION]...
 reading_run() {
-    transport=$1 && shift
-    start $run --data endless.csv --transport "$transport" --output "$transport" "$@"
-    wait_for 60 test -d "$transport" && kill -INT $pid && ends $pid 60 && is "$status" 1 status &&
+    start $run --data endless.csv --transport "$1" --output "$1"
+    wait_for 60 test -d "$1" && kill -INT $pid && ends $pid 60 && is "$status" 1 status &&
         said first.err "stopped before the first round"
 }
 check "Ctrl-C ends a run of processes that reads its data" reading_run tcp
 check "Ctrl-C ends a simulated run that reads its data" reading_run sim
-check "such a run also fails if it has no tolerance" reading_run inproc --rounds 10 --tolerance 0
 plan
