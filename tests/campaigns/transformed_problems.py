@@ -52,6 +52,8 @@ SAMPLE += [900196, 900448]
 SAMPLE += [1900043]
 # An offset must not widen the range within which entries are snapped to zero.
 SAMPLE += [950091]
+# An early overshoot must not keep a flat direction from being stretched.
+SAMPLE += [830188]
 # The name, the loss and its slope, as functions of the scores and the labels.
 LOSSES = [
     ("least-squares", lambda s, y: (s - y) ** 2 / 2, lambda s, y: s - y),

@@ -130,12 +130,6 @@ p2pi_flat_directions_begin(p2pi_flat_directions *self, const p2pi_precond *preco
     return self->basis.head->count > 0;
 }
 
-void
-p2pi_flat_directions_discard(p2pi_flat_directions *self)
-{
-    self->basis.head->count = 0;
-}
-
 /* ---- the matrix of a node */
 
 /* Symmetrise the local matrix, replace its eigenvalues by their magnitudes, and add it to the sums. */

@@ -30,8 +30,6 @@ typedef struct {
 p2pi_flat_directions *p2pi_flat_directions_new(const p2p_problem *problem, p2pi_arena *arena);
 /** Build the basis at x, where `former` is the previously checked point. Returns false if the basis is empty. */
 bool p2pi_flat_directions_begin(p2pi_flat_directions *self, const p2pi_precond *precond, p2p_view x, p2p_view former);
-/** Empty the basis instead of probing it, so that this check stretches nothing. */
-void p2pi_flat_directions_discard(p2pi_flat_directions *self);
 /** Record the gradient difference along column j. The last column also adds this node's matrix to the sums. */
 void p2pi_flat_directions_take(p2pi_flat_directions *self, size_t j, p2p_vec change, p2pi_curvature_sums *sums);
 
