@@ -54,6 +54,8 @@ static const double FLOAT_NOISE = 1e-6;
 static const double NOISE_MIN = 1e-150;
 /* Largest distance of the base of the Hessian probes from x, as a fraction of max |x_k / t_k|. */
 static const double BASE_SHIFT_MAX = 0.01;
+/* A probe covers at most this share of the distance from the base to a bound, on which a barrier may have its pole. */
+static const double FRACTION_TO_BOUNDARY = 0.9;
 /* Rounding errors by which the probe for the noise moves each entry. */
 enum { NOISE_ROUNDINGS = 4 };
 /* An entry is flat if its gradient changes by at most this number of rounding errors. */
@@ -199,7 +201,7 @@ set_base(p2pi_curvature_probes *self, size_t k, double reach)
         return;
     const p2pi_limits limits = p2pi_limits_of(self->problem, k);
 
-    reach = p2pi_fmin(reach, limits.upper / 2 - limits.lower / 2);
+    reach = p2pi_fmin(reach / FRACTION_TO_BOUNDARY, limits.upper / 2 - limits.lower / 2);
     self->work.base[k] = p2pi_fmin(p2pi_fmax(x_at(self, k), limits.lower + reach), limits.upper - reach);
 }
 
@@ -471,7 +473,10 @@ end_long_pass(p2pi_curvature_probes *self)
     self->longer = 1;
 }
 
-/* Set `move` to the next random direction, which is drawn in the scaled and centred variables. */
+/*
+ * Set `move` to the next random direction, which is drawn in the scaled and centred variables. In a narrow interval,
+ * the base is the middle, and the move must stop short of the bounds.
+ */
 static void
 draw_scaling_direction(p2pi_curvature_probes *self)
 {
@@ -480,6 +485,11 @@ draw_scaling_direction(p2pi_curvature_probes *self)
 
     p2pi_scaled_direction(self->dim, number, length, self->t, self->work.move);
     p2pi_scales_uncentre(self->centres, vec(self->dim, self->work.move));
+    for (size_t k = 0; self->problem->domain.active && k < self->dim; k++) {
+        const double longest = FRACTION_TO_BOUNDARY * half_width(self, k);
+
+        self->work.move[k] = p2pi_clip(self->work.move[k], -longest, longest);
+    }
 }
 
 /* Accumulate the squared gradient difference in the centred variables. The last probe ends the pass. */
@@ -601,7 +611,8 @@ begin_sketch_or_end(p2pi_curvature_probes *self)
         const double reach = p2pi_fmin(length * self->t[k], longest > 0 ? longest : INFINITY);
         const double width = half_width(self, k);
 
-        self->sketch->reach[k] = width > short_share(self) * reach ? p2pi_fmin(reach, width) : 0;
+        self->sketch->reach[k] =
+            width > short_share(self) * reach ? p2pi_fmin(reach, FRACTION_TO_BOUNDARY * width) : 0;
         set_base(self, k, self->sketch->reach[k]);
     }
     begin_at_base(self, SKETCH);
@@ -701,14 +712,20 @@ longest_move(const p2pi_curvature_probes *self)
  * Returns the longest move of entry k that its bounds allow, if the base may be `shift` away from x in the variables
  * x / t. A probe along a singular direction is very long. Accommodating it would move the base to where the
  * curvature is quite different.
- * Test: tests/cli/cases/run-bounds-with-redundant-column.
+ *
+ * A free entry close to a bound may be held there by a barrier, whose curvature fades within a short distance. Its
+ * base therefore also stays close in the entry's own units. The Hessian would otherwise miss the barrier, which
+ * inflates the measured noise, and with it the next probes.
+ * Tests: tests/cli/cases/run-bounds-with-redundant-column, test_a_pole_in_single_precision_gives_no_false_success.
  */
 static double
 longest_feasible_move(const p2pi_curvature_probes *self, size_t k, double shift)
 {
     const double slack = p2pi_limits_slack(p2pi_limits_of(self->problem, k), x_at(self, k));
+    const double close = BASE_SHIFT_MAX * fabs(x_at(self, k));
+    const double moved = p2pi_fmin(shift * self->t[k], slack > 0 && slack < close ? close : INFINITY);
 
-    return p2pi_fmin(half_width(self, k), slack + shift * self->t[k]);
+    return FRACTION_TO_BOUNDARY * p2pi_fmin(half_width(self, k), slack + moved);
 }
 
 /* Returns the probe length along column j of T, shortened to fit the bounds of every entry that is not fixed. */
