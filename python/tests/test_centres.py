@@ -149,3 +149,12 @@ def test_flat_directions_cause_a_warning(offset, outcome, warnings, caplog):
     jac = [lambda w, a=X[i::2], b=y[i::2]: a.T @ (a @ w - b) for i in range(2)]
     assert p2popt.minimize(None, [0, 0], jac=jac, rounds=2000).verdict.outcome == outcome
     assert caplog.text.count("centre any data") == warnings
+
+
+def test_a_decaying_solution_is_not_called_flat(caplog):
+    """The last entries are below the rounding errors, so the error is unknown, but the condition number is only 9."""
+    matrix, load = 2.5 * np.eye(20) - np.eye(20, k=1) - np.eye(20, k=-1), np.eye(20)[0]
+    gradients = [lambda x, share=share: matrix @ x - share * load for share in (0, 1, 2)]
+    result = p2popt.minimize(None, np.zeros(20), jac=gradients, dtype="f32")
+    assert result.success and "flat" not in caplog.text
+    assert abs(result.x - np.linalg.solve(matrix, load)).max() < 1e-5

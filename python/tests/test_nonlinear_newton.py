@@ -144,6 +144,24 @@ def test_an_attempt_approaches_a_barrier(side):
     assert_allclose(result.x, best, rtol=1e-6)
 
 
+@pytest.mark.parametrize(
+    "dim, margin, seed", [(30, 1e-6, 1), (30, 1e-6, 2), (30, 1e-4, 2), (60, 1e-4, 3), (140, 1e-6, 1)]
+)
+def test_a_pole_in_single_precision_gives_no_false_success(dim, margin, seed):
+    """Each entry is the load of a queue, whose delay w / (capacity - x) has a pole just beyond the upper bound.
+
+    Many loads end within 0.1 % of their capacity, which single precision may be unable to solve.
+    """
+    random = np.random.default_rng(seed)
+    weights, prices = 10 ** random.uniform(-1, 1, (3, dim)), 100 * 10 ** random.uniform(-1, 1, (3, dim))
+    capacity = 10 ** random.uniform(0, 2, dim)
+    gradients = [lambda x, w=w, price=price: w / (capacity - x) ** 2 - price for w, price in zip(weights, prices)]
+    bounds = [(0, (1 - margin) * limit) for limit in capacity]
+    result = p2popt.minimize(None, np.zeros(dim), jac=gradients, bounds=bounds, dtype="f32", rounds=1000)
+    error = abs(result.x - capacity + np.sqrt(weights.sum(0) / prices.sum(0))).max()
+    assert not result.success or error < 1e-3 * capacity.max()
+
+
 @pytest.mark.parametrize("seed", range(3))
 def test_overshooting_rounds_get_an_attempt(seed):
     """Cubic springs join random pairs of variables, and a weak pull towards 1 makes x = 1 the only minimum.

@@ -234,6 +234,15 @@ START_TEST(tiny_scales_do_not_hide_a_large_gradient)
 }
 END_TEST
 
+/* With bounds, the scaled residual is then exactly 0, because x - t^2 g rounds to x. */
+START_TEST(a_step_that_rounding_absorbs_does_not_hide_a_large_gradient)
+{
+    p2p_problem_destroy(&problem);
+    problem = new_problem("orthant");
+    ck_assert_int_eq(kind_with_scale(p2pi_scale_of(1e-10), 1, 0.1), P2PI_UNSOLVED);
+}
+END_TEST
+
 /*
  * A saturated scale suggests divergence, so even a vanishing gradient is no success. One step inside the range, it
  * is.
@@ -522,6 +531,7 @@ precond_guards_suite(void)
     tcase_add_test(tc, the_probes_of_a_weak_entry_stay_near_the_point);
     tcase_add_test(tc, the_move_of_a_flat_entry_does_not_lengthen_the_probes);
     tcase_add_test(tc, tiny_scales_do_not_hide_a_large_gradient);
+    tcase_add_test(tc, a_step_that_rounding_absorbs_does_not_hide_a_large_gradient);
     tcase_add_test(tc, a_scale_at_the_end_of_its_range_gives_no_success);
     tcase_add_test(tc, a_failed_hessian_shortens_the_next_steps);
     tcase_add_test(tc, a_huge_sum_of_hessians_does_not_look_forged);

@@ -76,6 +76,7 @@ typedef struct {
     double *z, *step;      /* the Newton step, in the face and in x */
     p2pi_active_face face;
     p2pi_regulariser regulariser; /* of `next` */
+    bool is_solved_by_zero;       /* x and the solution are both 0, within the noise */
 } space;
 
 double
@@ -285,6 +286,29 @@ find_newton_step(space *s)
 }
 
 /*
+ * Returns true if a free entry is nearer to 0 than to any other bound. Otherwise it is not 0, however large the noise.
+ * Next to the pole of a barrier, the probe for the noise measures the steep curvature instead, and every entry could
+ * pass for 0. Test: test_a_pole_in_single_precision_gives_no_false_success.
+ */
+static bool
+may_be_zero(const space *s, size_t k)
+{
+    const double x_k = s->m->x[k];
+
+    return s->next->held[k] || fabs(x_k) <= p2pi_limits_slack(p2pi_limits_of(s->m->problem, k), x_k);
+}
+
+/* Returns true if x and its Newton step are both 0, within the noise. */
+static bool
+is_solved_by_zero(const space *s, double size, double decrement, double noise)
+{
+    for (size_t k = 0; k < s->dim; k++)
+        if (!may_be_zero(s, k))
+            return false;
+    return fmax(size, decrement) <= ZERO_MARGIN * noise && !has_noise(s->m);
+}
+
+/*
  * Returns the largest relative error of an entry (precond_builder.h). An entry that tends to 0 has no relative error.
  * It is skipped if it is within the noise of 0, and the Newton step leads to 0 within its own error.
  * Test: test_a_solution_at_zero_is_found.
@@ -303,7 +327,8 @@ largest_relative_error(const space *s, double noise, double margin)
         const double blur = noise * s->face.reach[k];
         const double x_k = s->m->x[k], t_k = p2pi_scale_value(s->next->scales[k]);
         const double target = fabs(x_k + s->step[k]);
-        const bool is_in_noise = fabs(x_k) <= margin * blur && target <= error_of_step * s->face.reach[k];
+        const bool is_in_noise =
+            fabs(x_k) <= margin * blur && target <= error_of_step * s->face.reach[k] && may_be_zero(s, k);
 
         if (is_in_noise && !has_noise(s->m))
             continue;
@@ -378,6 +403,17 @@ confirmed_curvature(space *s)
     if (!(change.least >= 1 / AGREEMENT && change.largest <= AGREEMENT))
         return NAN;
     return eigenvalues_on_face(s, s->last, s->hessian, false).least;
+}
+
+/* Returns an upper bound on the eigenvalues of the inverse matrix on the face, in the variables x / t. */
+static double
+largest_stretch(const space *s)
+{
+    double trace = 0;
+
+    for (size_t k = 0; k < s->dim; k++)
+        trace += pow(s->face.reach[k] / p2pi_scale_value(s->next->scales[k]), 2);
+    return trace;
 }
 
 /* ---- saddles */
@@ -513,18 +549,19 @@ classify_by_step(space *s, p2pi_demand demand, double size, p2pi_newton_result *
     const double noise = m->sums->head.noise / m->weight;
     const bool has_face = find_newton_step(s);
     const double decrement = euclidean_norm(s->z, s->face.rank);
-    const bool is_zero = fmax(size, decrement) <= ZERO_MARGIN * noise && !has_noise(m); /* x = x* = 0 */
     double curvature;
 
+    s->is_solved_by_zero = is_solved_by_zero(s, size, decrement, noise);
     out->progress = fmax(ratio(decrement, size), p2p_dtype_epsilon(m->problem->type));
     demand.has_stalled = still_stalls(demand, out);
     out->error = largest_relative_error(s, noise, noise_margin(m, demand));
     out->excess = estimate_suboptimality(s, decrement, noise);
     out->is_at_noise = decrement <= noise_margin(m, demand) * noise;
-    if (is_zero)
+    if (s->is_solved_by_zero)
         out->residual = 0;
     curvature = confirmed_curvature(s);
     out->is_confirmed = !isnan(curvature);
+    out->is_flat = !(curvature > 1 / AGREEMENT) || largest_stretch(s) > P2PI_HIDING_STRETCH;
     if (demand.has_stalled && out->residual <= fmin(goal, p2pi_residual_goal(m->problem)) && out->progress <= goal)
         out->kind = P2PI_IS_STATIONARY;
     if (!has_face || !out->is_confirmed)
@@ -537,7 +574,7 @@ classify_by_step(space *s, p2pi_demand demand, double size, p2pi_newton_result *
             out->kind = classify_by_residual(m, demand, out);
     } else if (demand.excess > 0 && !(out->excess <= demand.excess))
         out->kind = P2PI_UNSOLVED;
-    else if ((noise <= sqrt(goal) * size || is_zero) && out->error <= allowed)
+    else if ((noise <= sqrt(goal) * size || s->is_solved_by_zero) && out->error <= allowed)
         out->kind = P2PI_IS_MINIMUM;
     else if (is_automatic && out->is_at_noise && out->residual <= sqrt(goal) && !has_noise(m))
         out->kind = P2PI_IS_STATIONARY;
@@ -601,8 +638,11 @@ estimate_with_matrix(void *context)
         classify_by_step(s, job->demand, size, out);
     if (offset_hides_error(s, size, out))
         out->kind = P2PI_UNSOLVED;
-    out->is_flat = out->kind == P2PI_IS_STATIONARY || out->kind == P2PI_IS_IMPRECISE;
-    if (out->is_flat && find_saddle_escape(s, size, out->residual)) {
+    const bool lacks_estimate = out->kind == P2PI_IS_STATIONARY || out->kind == P2PI_IS_IMPRECISE;
+
+    /* Entries at the level of rounding also prevent an estimate. Test: test_a_decaying_solution_is_not_called_flat. */
+    out->is_flat &= lacks_estimate;
+    if (lacks_estimate && find_saddle_escape(s, size, out->residual)) {
         perturb_along_step(s);
         out->kind = P2PI_IS_SADDLE;
     }
@@ -614,7 +654,7 @@ estimate_with_matrix(void *context)
  * residual and is accepted if its gradient is within the noise. Test: test_a_large_problem_finds_a_solution_at_0.
  */
 static void
-estimate_with_scales(const space *s, p2pi_demand demand, p2pi_newton_result *out)
+estimate_with_scales(space *s, p2pi_demand demand, p2pi_newton_result *out)
 {
     const p2pi_measurement *m = s->m;
     const double noise = SCALES_NOISE_MARGIN * m->sums->head.noise / m->weight;
@@ -631,26 +671,28 @@ estimate_with_scales(const space *s, p2pi_demand demand, p2pi_newton_result *out
      */
     const bool may_cancel = has_noise(m) || !(demand.residual > 1);
 
-    if (r.size == 0 && r.slope <= noise && may_cancel)
+    s->is_solved_by_zero = r.size == 0 && r.slope <= noise && may_cancel;
+    if (s->is_solved_by_zero)
         out->residual = 0;
     out->kind = classify_by_residual(m, demand, out);
 }
 
 /*
  * Returns true if the verdict rests on untrustworthy scales. Scales that are far too small make any gradient look
- * small, so the unscaled residual must also reach the square root of the tolerance. A scale at the end of its range
- * suggests that x_k is diverging. Tests: tiny_scales_do_not_hide_a_large_gradient,
- * a_scale_at_the_end_of_its_range_gives_no_success.
+ * small, and with bounds even 0, because rounding absorbs the step. The unscaled residual must therefore also reach the
+ * square root of the tolerance, except at a solution of 0, which has no relative residual. A scale at the end of its
+ * range suggests that x_k is diverging. Tests: tiny_scales_do_not_hide_a_large_gradient,
+ * a_step_that_rounding_absorbs_does_not_hide_a_large_gradient, a_scale_at_the_end_of_its_range_gives_no_success.
  */
 static bool
-is_refuted(const p2pi_measurement *m, p2pi_demand demand, const p2pi_precond *next, const p2pi_newton_result *r)
+is_refuted(const space *s, p2pi_demand demand, const p2pi_newton_result *r)
 {
-    const double largest = sqrt(fmax(p2pi_residual_goal(m->problem), demand.tolerance));
+    const double largest = sqrt(fmax(p2pi_residual_goal(s->m->problem), demand.tolerance));
 
-    for (size_t k = 0; k < next->dim; k++)
-        if (abs(next->scales[k]) == P2PI_SCALE_MAX)
+    for (size_t k = 0; k < s->dim; k++)
+        if (abs(s->next->scales[k]) == P2PI_SCALE_MAX)
             return true;
-    return (r->kind == P2PI_IS_STATIONARY || r->kind == P2PI_IS_IMPRECISE) && r->residual > 0 &&
+    return (r->kind == P2PI_IS_STATIONARY || r->kind == P2PI_IS_IMPRECISE) && !s->is_solved_by_zero &&
            demand.residual > largest;
 }
 
@@ -703,7 +745,7 @@ p2pi_precond_build(const p2pi_measurement *m, const p2pi_precond *last, p2pi_dem
         p2pi_keep_alive_during(estimate_with_matrix, &(matrix_job){ &s, demand, out }, dim);
     } else
         estimate_with_scales(&s, demand, out);
-    if (is_refuted(m, demand, next, out))
+    if (is_refuted(&s, demand, out))
         out->kind = P2PI_UNSOLVED;
     out->is_at_radius = is_at_radius(&s);
     p2pi_arena_destroy(&workspace);

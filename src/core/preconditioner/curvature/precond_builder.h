@@ -21,6 +21,9 @@
 
 #include "core/preconditioner/optimality/scaled_residual.h"
 
+/** A direction stretched by this factor can hide four digits of the error from the residual. Chosen empirically. */
+enum { P2PI_HIDING_STRETCH = 10000 };
+
 typedef enum {
     P2PI_UNSOLVED,
     P2PI_IS_MINIMUM,    /* the error meets the tolerance */
