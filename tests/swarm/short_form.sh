@@ -178,6 +178,13 @@ factorises() {
 }
 check "the indices of a matrix factorisation are not standardised" factorises user,item,rating 'j % 12, j % 5, x'
 check "nor are they left out as identifiers" factorises user_id,item_id,rating 'j, j % 5, x'
+keeps_unequal_indices() {
+    table 2000 user,item,rating 'j, j % 2, x' >ratings.csv || return 1
+    "$P2POPT" run ratings.csv --label rating --problem matfac:rows=2000,cols=2 --transport sim --rounds 2 --tolerance 0 \
+        --output unequal 2>err
+    is $? 0 status && ! grep scale= err
+}
+check "nor is there advice to scale them" keeps_unequal_indices
 elsewhere() {
     ! "$P2POPT" init /none/mine.csv --label ill --nodes 3 --output e 2>err && said err "name the problem" &&
         "$P2POPT" init /none/mine.csv --label ill --nodes 3 --output e --problem logistic &&

@@ -83,7 +83,7 @@ data_file_advise(const p2p_data *data, const char *path, const char *problem)
     const bool needs_intercept = (traits & P2P_SPEC_NO_INTERCEPT) && !labels_are_centred(data);
 
     progress_clear();
-    if (p2p_data_unequal(data)[0] != '\0' && !(traits & P2P_SPEC_VALUES))
+    if (p2p_data_unequal(data)[0] != '\0' && !(traits & (P2P_SPEC_VALUES | P2P_SPEC_INDICES)))
         fprintf(
             stderr, "p2popt: %s: %s%s\n", path, p2p_data_unequal(data),
             needs_intercept

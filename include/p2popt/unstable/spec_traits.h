@@ -24,6 +24,7 @@ enum {
     P2P_SPEC_NEEDS_DATA = 1 << 6,    /* shard: not the default, so it requires a data set */
     P2P_SPEC_OWN_TABLES = 1 << 7,    /* shard: each node has its own file */
     P2P_SPEC_BY_COLUMN = 1 << 8,     /* shard: a column determines the number of nodes */
+    P2P_SPEC_INDICES = 1 << 9,       /* problem: the features are indices, which must not be scaled */
     P2P_SPEC_DRAWS = 1 << 10,        /* shard: random, depending on the `seed` option */
     P2P_SPEC_HOLDS_OUT = 1 << 11,    /* shard: holds out rows for validation */
     P2P_SPEC_SCALES = 1 << 12,       /* method: adapts its step size and supports column scaling */

@@ -48,10 +48,7 @@ is_given(const chooser *self, const char *key)
 static bool
 has_index_columns(const chooser *self)
 {
-    p2p_spec problem;
-
-    return p2pi_problem_spec(self->choice.problem_spec.s, &problem) == P2P_OK &&
-           strcmp(problem.row->name, "matfac") == 0;
+    return (p2p_spec_traits("problem", self->choice.problem_spec.s) & P2P_SPEC_INDICES) != 0;
 }
 
 /* Scaling moves the origin, which only an intercept can undo. */
