@@ -183,6 +183,14 @@ find(const char *wish, const p2p_swarm *swarm, p2p_objective *f, bool may_solve)
 
     if (strcmp(wish, "none") == 0)
         return P2P_OK;
+    /* f - f* would not tend to 0, and a solved problem would look like a slow run. */
+    if (p2p_objective_omits_prox(f))
+        return strcmp(wish, "auto") == 0
+                   ? P2P_OK
+                   : p2p_fail(
+                         P2P_EINVAL,
+                         "--optimum %s: the option prox of the method changes the problem: expected auto or none",
+                         wish);
     if (strcmp(wish, "solve") == 0)
         return solve_on_request(f);
     if (strcmp(wish, "auto") != 0)

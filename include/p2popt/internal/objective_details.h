@@ -18,6 +18,9 @@ extern "C" {
  */
 P2P_API p2p_status p2p_objective_weigh(p2p_objective *self, const p2p_swarm *swarm);
 
+/** Return whether the method applies a `prox` that is not part of f, and so has another minimiser. */
+P2P_API int p2p_objective_omits_prox(const p2p_objective *self);
+
 /**
  * Check a result against the solution of the pooled problem, and update its verdict. This has no effect unless the run
  * has failed only for lack of a check, and `gap` is known. See "Pooled optimum" in p2popt-verdict(7).

@@ -205,6 +205,12 @@ p2p_objective_weigh(p2p_objective *self, const p2p_swarm *swarm)
     return st;
 }
 
+int
+p2p_objective_omits_prox(const p2p_objective *self)
+{
+    return !p2pi_prox_is_free(&self->prox);
+}
+
 void
 p2p_objective_exclude(p2p_objective *self, size_t rank)
 {
@@ -469,8 +475,7 @@ p2p_objective_check(p2p_objective *self, double gap, p2p_verdict *verdict)
 {
     const double tolerance = self->is_robust ? ROBUST_POOLED_TOLERANCE : POOLED_TOLERANCE;
 
-    /* With a prox of its own, the method solves another problem. */
-    if (!p2p_verdict_lacks_check(verdict) || isnan(gap) || !p2pi_prox_is_free(&self->prox))
+    if (!p2p_verdict_lacks_check(verdict) || isnan(gap) || p2p_objective_omits_prox(self))
         return;
     const bool is_rounding = fabs(gap) <= GAP_ROUNDINGS * DBL_EPSILON * fabs(self->optimum);
     const double error = is_rounding ? 0 : fabs(gap) / fmax(reference_gap(self), 0);
