@@ -162,6 +162,26 @@ def test_a_pole_in_single_precision_gives_no_false_success(dim, margin, seed):
     assert not result.success or error < 1e-3 * capacity.max()
 
 
+def minimise_towards_zero(dim, lower, dtype):
+    """Solve a strictly convex quadratic whose minimiser is 0 even without the lower bound."""
+    random = np.random.default_rng(1)
+    bases = [np.linalg.qr(random.normal(size=(dim, dim)))[0] for _ in range(3)]
+    hessians, pulls = [q * np.logspace(0, -2, dim) @ q.T for q in bases], random.normal(size=(3, dim))
+    gradients = [lambda x, h=h, pull=pull: h @ x + pull for h, pull in zip(hessians, pulls - pulls.mean(0))]
+    return p2popt.minimize(None, np.ones(dim), jac=gradients, bounds=[(lower, None)], dtype=dtype, rounds=1000)
+
+
+@pytest.mark.parametrize("dtype, lower", [("f32", 1e-12), ("f64", 1e-30)])
+def test_a_tiny_bound_is_not_mistaken_for_a_pole(dtype, lower):
+    result = minimise_towards_zero(20, lower, dtype)
+    assert result.success and result.x.max() < 1e-4
+
+
+def test_a_solution_at_zero_does_not_appear_unbounded():
+    result = minimise_towards_zero(140, 0, "f64")
+    assert "unbounded" not in result.message and result.x.max() < 1e-9
+
+
 @pytest.mark.parametrize("seed", range(3))
 def test_overshooting_rounds_get_an_attempt(seed):
     """Cubic springs join random pairs of variables, and a weak pull towards 1 makes x = 1 the only minimum.

@@ -69,6 +69,8 @@ p2pi_limits_snap(p2pi_limits limits, double x_k, double distance)
 
 /** Returns the distance from x_k to its nearer bound. */
 double p2pi_limits_slack(p2pi_limits limits, double x_k);
+/** Returns true if x_k is not on a bound, but much nearer to one than to 0. */
+bool p2pi_is_next_to_bound(const p2p_problem *problem, size_t k, double x_k);
 /** Returns the distance from a limit, relative to |x_k|, that counts as a rounding error. */
 double p2pi_limits_rounding(const p2p_problem *problem);
 /** Remove the rounding errors by which the entries of each simplex miss their total. */

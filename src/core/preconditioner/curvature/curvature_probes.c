@@ -713,7 +713,7 @@ longest_move(const p2pi_curvature_probes *self)
  * x / t. A probe along a singular direction is very long. Accommodating it would move the base to where the
  * curvature is quite different.
  *
- * A free entry close to a bound may be held there by a barrier, whose curvature fades within a short distance. Its
+ * An entry next to a bound other than 0 may be kept there by a barrier, whose curvature fades within a short distance. Its
  * base therefore also stays close in the entry's own units. The Hessian would otherwise miss the barrier, which
  * inflates the measured noise, and with it the next probes.
  * Tests: tests/cli/cases/run-bounds-with-redundant-column, test_a_pole_in_single_precision_gives_no_false_success.
@@ -722,9 +722,10 @@ static double
 longest_feasible_move(const p2pi_curvature_probes *self, size_t k, double shift)
 {
     const double slack = p2pi_limits_slack(p2pi_limits_of(self->problem, k), x_at(self, k));
-    const double close = BASE_SHIFT_MAX * fabs(x_at(self, k));
-    const double moved = p2pi_fmin(shift * self->t[k], slack > 0 && slack < close ? close : INFINITY);
+    double moved = shift * self->t[k];
 
+    if (p2pi_is_next_to_bound(self->problem, k, x_at(self, k)))
+        moved = p2pi_fmin(moved, BASE_SHIFT_MAX * fabs(x_at(self, k)));
     return FRACTION_TO_BOUNDARY * p2pi_fmin(half_width(self, k), slack + moved);
 }
 

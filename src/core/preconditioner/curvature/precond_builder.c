@@ -286,16 +286,14 @@ find_newton_step(space *s)
 }
 
 /*
- * Returns true if a free entry is nearer to 0 than to any other bound. Otherwise it is not 0, however large the noise.
- * Next to the pole of a barrier, the probe for the noise measures the steep curvature instead, and every entry could
- * pass for 0. Test: test_a_pole_in_single_precision_gives_no_false_success.
+ * Returns false for an entry that a barrier may keep just short of a bound. The probe for the noise then measures the
+ * steep curvature instead, and the entry could pass for 0 together with all the others.
+ * Test: test_a_pole_in_single_precision_gives_no_false_success.
  */
 static bool
 may_be_zero(const space *s, size_t k)
 {
-    const double x_k = s->m->x[k];
-
-    return s->next->held[k] || fabs(x_k) <= p2pi_limits_slack(p2pi_limits_of(s->m->problem, k), x_k);
+    return !p2pi_is_next_to_bound(s->m->problem, k, s->m->x[k]);
 }
 
 /* Returns true if x and its Newton step are both 0, within the noise. */
@@ -405,7 +403,10 @@ confirmed_curvature(space *s)
     return eigenvalues_on_face(s, s->last, s->hessian, false).least;
 }
 
-/* Returns an upper bound on the eigenvalues of the inverse matrix on the face, in the variables x / t. */
+/*
+ * Returns an upper bound on the eigenvalues of the inverse matrix on the face, in the variables x / t.
+ * Test: test_a_decaying_solution_is_not_called_flat.
+ */
 static double
 largest_stretch(const space *s)
 {
@@ -561,6 +562,7 @@ classify_by_step(space *s, p2pi_demand demand, double size, p2pi_newton_result *
         out->residual = 0;
     curvature = confirmed_curvature(s);
     out->is_confirmed = !isnan(curvature);
+    /* Entries at the level of rounding also make a point stationary, so the verdict alone does not tell. */
     out->is_flat = !(curvature > 1 / AGREEMENT) || largest_stretch(s) > P2PI_HIDING_STRETCH;
     if (demand.has_stalled && out->residual <= fmin(goal, p2pi_residual_goal(m->problem)) && out->progress <= goal)
         out->kind = P2PI_IS_STATIONARY;
@@ -640,7 +642,6 @@ estimate_with_matrix(void *context)
         out->kind = P2PI_UNSOLVED;
     const bool lacks_estimate = out->kind == P2PI_IS_STATIONARY || out->kind == P2PI_IS_IMPRECISE;
 
-    /* Entries at the level of rounding also prevent an estimate. Test: test_a_decaying_solution_is_not_called_flat. */
     out->is_flat &= lacks_estimate;
     if (lacks_estimate && find_saddle_escape(s, size, out->residual)) {
         perturb_along_step(s);
@@ -679,10 +680,11 @@ estimate_with_scales(space *s, p2pi_demand demand, p2pi_newton_result *out)
 
 /*
  * Returns true if the verdict rests on untrustworthy scales. Scales that are far too small make any gradient look
- * small, and with bounds even 0, because rounding absorbs the step. The unscaled residual must therefore also reach the
- * square root of the tolerance, except at a solution of 0, which has no relative residual. A scale at the end of its
- * range suggests that x_k is diverging. Tests: tiny_scales_do_not_hide_a_large_gradient,
- * a_step_that_rounding_absorbs_does_not_hide_a_large_gradient, a_scale_at_the_end_of_its_range_gives_no_success.
+ * small. With bounds, rounding can even absorb the step, so that the residual is exactly 0. The unscaled residual
+ * must therefore also reach the square root of the tolerance, except at a solution of 0, which has no relative
+ * residual. A scale at the end of its range suggests that x_k is diverging.
+ * Tests: tiny_scales_do_not_hide_a_large_gradient, a_step_that_rounding_absorbs_does_not_hide_a_large_gradient,
+ * a_scale_at_the_end_of_its_range_gives_no_success.
  */
 static bool
 is_refuted(const space *s, p2pi_demand demand, const p2pi_newton_result *r)
