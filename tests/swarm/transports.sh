@@ -65,6 +65,9 @@ interrupted() {
 }
 check "SIGINT ends the swarm orderly, with results" interrupted
 
+# Without the calls of Linux, the local socket of each connection needs its folder, which a killed node leaves behind.
+remove_socket_folders() { grep -q '^#define HAVE_PROC_SELF' "$BUILDDIR/config.h" || rm -rf tmp/p2popt-??????; }
+
 twice() {
     "$P2POPT" run $same --rounds 100000000 --tolerance 0 --report-every 10 --output twice >twice.out 2>twice.err &
     pid=$!
@@ -81,6 +84,7 @@ twice() {
     for node in $nodes; do
         has_ended $node || { echo "node process $node is left"; return 1; }
     done
+    remove_socket_folders
     ! test -e twice/run.jsonl || { echo "results of a killed run"; return 1; }
 }
 check "a second signal kills the nodes" twice
@@ -110,6 +114,7 @@ orphans() {
     for node in $nodes; do
         wait_for 20 has_ended $node || { echo "node process $node lives on"; return 1; }
     done
+    remove_socket_folders
     rm -rf tmp/p2popt-run-*
 }
 check "nodes do not outlive a run that is killed" orphans

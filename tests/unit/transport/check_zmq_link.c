@@ -775,6 +775,7 @@ filters_need_privileges(void)
     return is_refused;
 }
 
+#ifdef HAVE_TCP_USER_TIMEOUT /* otherwise the system decides how long it retransmits */
 /* The kernel drops every packet of the connection, as if the neighbour had another address now. */
 START_TEST(connections_without_acknowledgements_are_made_again)
 {
@@ -793,6 +794,7 @@ START_TEST(connections_without_acknowledgements_are_made_again)
     close_both();
 }
 END_TEST
+#endif
 
 /* A third connection sends junk to b's port, which must not disturb the edge from a. */
 START_TEST(bytes_that_are_no_zeromq_do_no_harm)
@@ -1921,6 +1923,9 @@ START_TEST(a_node_without_descriptors_waits)
             count++;
     close(taken[--count]);
     close(taken[--count]);
+#ifndef HAVE_EVENTFD /* the event that cancels an attempt is a pipe */
+    close(taken[--count]);
+#endif
     const bool has_dialled = listen(b.fd, 16) == 0 && poll(&(struct pollfd){ b.fd, POLLIN, 0 }, 1, 10000) == 1;
 
     poll(NULL, 0, 100);
@@ -2687,7 +2692,9 @@ zmq_link_suite(void)
     tc =
         tcase_create(filters_need_privileges() ? "packet loss # SKIP socket filters need privileges" : "packet loss");
     tcase_set_timeout(tc, 60);
+#ifdef HAVE_TCP_USER_TIMEOUT
     tcase_add_test(tc, connections_without_acknowledgements_are_made_again);
+#endif
     tcase_add_loop_test(tc, a_long_message_is_unsent_until_it_is_acknowledged, 0, 3);
     suite_add_tcase(suite, tc);
 
