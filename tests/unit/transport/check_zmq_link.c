@@ -1595,6 +1595,76 @@ START_TEST(a_failed_handshake_does_not_end_the_wait_for_the_last_messages)
 }
 END_TEST
 
+/* Returns the number of messages that p has got, including those that are waiting. */
+static unsigned
+receive_all(party *p)
+{
+    while (p2pi_zmq_receive(p->link, 0))
+        continue;
+    return p->got;
+}
+
+static void *
+close_link(void *link)
+{
+    p2pi_zmq_close(link);
+    return NULL;
+}
+
+/* Both nodes send and close at the same moment, so messages remain queued for connections that have just ended. */
+START_TEST(closing_does_not_wait_for_a_connection_that_has_ended)
+{
+    for (int attempt = 0; attempt < 300; attempt++) {
+        pthread_t closer;
+
+        linger = P2PI_LINGER_MAX;
+        open_both(_i);
+        wait_for(a.up && b.up);
+        const double began = p2pi_clock();
+
+        send_text(&b, "bye", 3);
+        ck_assert_int_eq(pthread_create(&closer, NULL, close_link, &b.link), 0);
+        for (int k = 0; k < attempt; k++)
+            send_text(&a, "bye", 3);
+        p2pi_zmq_close(&a.link);
+        pthread_join(closer, NULL);
+        ck_assert_double_lt(p2pi_clock() - began, P2PI_LINGER_MAX / 2.0);
+    }
+    close_both();
+}
+END_TEST
+
+/*
+ * Node b reads nothing until all buffers are full and a has been closing for longer than ZeroMQ itself would wait. In
+ * the first case, a has not yet handled the events of its connection.
+ */
+START_TEST(closing_delivers_the_queued_messages_to_a_slow_reader)
+{
+    enum { REFUSALS = 20 /* consecutive ones, which show that the queue no longer moves */ };
+    p2pi_link *closing;
+    pthread_t closer;
+    unsigned sent = 1;
+
+    linger = P2PI_LINGER_MAX;
+    tcp_timeout = 600;
+    open_both(PLAINTEXT);
+    if (_i > 0)
+        wait_for(a.up);
+    while (!send_text(&a, "data", BOUND / 2))
+        poll(NULL, 0, 5);
+    for (int refusals = 0; refusals < REFUSALS; refusals++, poll(NULL, 0, 5))
+        for (; send_text(&a, "data", BOUND / 2); sent++)
+            refusals = 0;
+    closing = a.link;
+    a.link = NULL;
+    ck_assert_int_eq(pthread_create(&closer, NULL, close_link, &closing), 0);
+    poll(NULL, 0, 1500 * P2PI_SOCKET_LINGER_MAX);
+    wait_for(receive_all(&b) == sent);
+    pthread_join(closer, NULL);
+    close_both();
+}
+END_TEST
+
 /* A second link tries to bind a's port. With encryption, the members' missing keys are reported first. */
 START_TEST(an_address_in_use_is_reported)
 {
@@ -2685,6 +2755,7 @@ zmq_link_suite(void)
     tcase_add_test(tc, a_neighbour_is_not_lost_in_the_middle_of_its_last_message);
     tcase_add_loop_test(tc, a_long_message_in_one_frame_ends_its_connection, 0, 2);
     tcase_add_test(tc, a_failed_handshake_does_not_end_the_wait_for_the_last_messages);
+    tcase_add_loop_test(tc, closing_delivers_the_queued_messages_to_a_slow_reader, 0, 2);
     tcase_add_test(tc, an_address_in_use_is_reported);
     suite_add_tcase(suite, tc);
 
@@ -2731,6 +2802,12 @@ zmq_link_suite(void)
     tcase_add_test(tc, a_forked_child_does_not_keep_an_edge_down);
     tcase_add_test(tc, a_forked_child_does_not_keep_a_closed_tunnel_connected);
     tcase_add_test(tc, a_forked_child_keeps_the_sockets_of_the_application);
+    suite_add_tcase(suite, tc);
+
+    tc = tcase_create("closing at once");
+    tcase_set_tags(tc, "native");
+    tcase_set_timeout(tc, 2 * P2PI_LINGER_MAX);
+    tcase_add_loop_test(tc, closing_does_not_wait_for_a_connection_that_has_ended, 0, 2);
     suite_add_tcase(suite, tc);
 
     /* Valgrind lets signals interrupt even what the kernel does not, and ZeroMQ relies on the kernel. */

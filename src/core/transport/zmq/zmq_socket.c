@@ -113,6 +113,12 @@ set_keepalive(void *socket)
            p2pi_zmq_set(socket, ZMQ_TCP_KEEPALIVE_CNT, KEEPALIVE_PROBES);
 }
 
+bool
+p2pi_zmq_set_linger(void *socket, double seconds)
+{
+    return p2pi_zmq_set(socket, ZMQ_LINGER, (int)(1000 * fmin(fmax(seconds, 0), P2PI_SOCKET_LINGER_MAX)));
+}
+
 /* Limits hold from the moment a socket is bound or connected, so they are set before. */
 void *
 p2pi_zmq_socket(void *context, int type, const char *endpoint, size_t bound, double linger)
@@ -122,10 +128,9 @@ p2pi_zmq_socket(void *context, int type, const char *endpoint, size_t bound, dou
 
     if (socket == NULL)
         return NULL;
-    const bool has_limits = p2pi_zmq_set(socket, ZMQ_SNDHWM, P2PI_HIGH_WATER) &&
-                            p2pi_zmq_set(socket, ZMQ_RCVHWM, P2PI_HIGH_WATER) &&
-                            p2pi_zmq_set(socket, ZMQ_LINGER, (int)(linger * 1000)) &&
-                            p2pi_zmq_set(socket, ZMQ_HANDSHAKE_IVL, HANDSHAKE_MAX);
+    const bool has_limits =
+        p2pi_zmq_set(socket, ZMQ_SNDHWM, P2PI_HIGH_WATER) && p2pi_zmq_set(socket, ZMQ_RCVHWM, P2PI_HIGH_WATER) &&
+        p2pi_zmq_set_linger(socket, linger) && p2pi_zmq_set(socket, ZMQ_HANDSHAKE_IVL, HANDSHAKE_MAX);
     if (has_limits && set_keepalive(socket) && p2pi_zmq_set(socket, ZMQ_IPV6, strchr(endpoint, '[') != NULL) &&
         zmq_setsockopt(socket, ZMQ_MAXMSGSIZE, &most, sizeof most) == 0)
         return socket;

@@ -13,6 +13,7 @@
 
 enum { P2PI_HIGH_WATER = 64 };        /* messages that a queue of a new socket holds */
 enum { P2PI_JOINED_BYTES = 1 << 17 }; /* of a frame with several pieces (zmq_pieces.h) */
+enum { P2PI_SOCKET_LINGER_MAX = 1 };  /* seconds; see p2pi_zmq_set_linger */
 
 /**
  * Make a context for this number of sockets.
@@ -35,11 +36,18 @@ p2p_status p2pi_zmq_check_identity(const p2p_identity *identity);
 bool p2pi_zmq_set_identity(void *socket, const p2p_identity *identity);
 
 /**
+ * Set the seconds for which queued messages can leave after the socket is closed, up to P2PI_SOCKET_LINGER_MAX. If a
+ * connection ends just as its socket closes, ZeroMQ waits all this time for messages that can never leave. An owner
+ * that needs longer must therefore wait before it closes the socket. Returns false for NULL, or after an error.
+ */
+bool p2pi_zmq_set_linger(void *socket, double seconds);
+
+/**
  * Make a socket that is neither bound nor connected yet.
  *
  * @param endpoint its future endpoint, which decides whether it uses IPv6.
  * @param bound    maximum bytes of a frame. A longer one ends its connection.
- * @param linger   seconds for queued messages to leave after the socket is closed.
+ * @param linger   as in p2pi_zmq_set_linger.
  * @return the socket, or NULL with the reason in zmq_errno().
  */
 void *p2pi_zmq_socket(void *context, int type, const char *endpoint, size_t bound, double linger);
