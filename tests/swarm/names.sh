@@ -71,12 +71,15 @@ slow_site() {
     node ulm --control control --force
     first=$pid
     node bonn --force
+    second=$pid
     node hof --force
     wait_for 60 table "^node 0 (ulm): running" && wait_for 60 table "^2 (hof) live" && kill -STOP $pid &&
         wait_for 60 table "([5-9]. % waiting for node 2 (hof) alone"
     shown=$?
-    kill -CONT $pid && "$P2POPT" stop control && ends $first 60 && is $shown 0 "line of status" &&
-        said ulm.out "this node was idle" "waiting for node 2 (hof) alone" || { cat table ulm.err; return 1; }
+    kill -CONT $pid && "$P2POPT" stop control
+    for pid in $first $second $pid; do ends $pid 60; done
+    is $shown 0 "line of status" && said ulm.out "this node was idle" "waiting for node 2 (hof) alone" ||
+        { cat table ulm.err; return 1; }
 }
 check "status and the summary name the slow site" slow_site
 
