@@ -77,9 +77,10 @@ slow_site() {
         wait_for 60 table "([5-9]. % waiting for node 2 (hof) alone"
     shown=$?
     kill -CONT $pid && "$P2POPT" stop control
+    stopped=$?
     for pid in $first $second $pid; do ends $pid 60; done
-    is $shown 0 "line of status" && said ulm.out "this node was idle" "waiting for node 2 (hof) alone" ||
-        { cat table ulm.err; return 1; }
+    is $stopped 0 "status of stop" && is $shown 0 "line of status" &&
+        said ulm.out "this node was idle" "waiting for node 2 (hof) alone" || { cat table ulm.err; return 1; }
 }
 check "status and the summary name the slow site" slow_site
 
