@@ -16,7 +16,7 @@
 #include <stdint.h>
 
 /** The format number. Each minor release raises it, because the parts are images of private structs. */
-enum { P2PI_CHECKPOINT_VERSION = 5 };
+enum { P2PI_CHECKPOINT_VERSION = 6 };
 
 /** A named memory region to save or load. Both its name and its size must match the file. */
 typedef struct {
