@@ -240,24 +240,52 @@ p2pi_os_connection_id(int fd)
 #endif
 }
 
+bool
+p2pi_os_has_tcp_state(void)
+{
+#ifdef HAVE_TCP_BYTE_COUNTS
+    return true;
+#else
+    return false;
+#endif
+}
+
 /* Old kernels and some sandboxes leave the counts at 0, although each connection has received a segment. */
 int
-p2pi_os_byte_counts(int fd, uint64_t *received, uint64_t *acknowledged)
+p2pi_os_tcp_look(int fd, p2pi_os_tcp_state *out)
 {
 #ifdef HAVE_TCP_BYTE_COUNTS
     struct tcp_info info = { 0 };
 
     if (getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &(socklen_t){ sizeof info }) == 0 && info.tcpi_segs_in > 0) {
-        *received = info.tcpi_bytes_received;
-        *acknowledged = info.tcpi_bytes_acked;
+        *out = (p2pi_os_tcp_state){ .received = info.tcpi_bytes_received,
+                                    .acknowledged = info.tcpi_bytes_acked,
+                                    .segments = info.tcpi_data_segs_in,
+                                    .timeouts = info.tcpi_retransmits,
+                                    .round_trip = 1e-6 * info.tcpi_rtt,
+                                    .round_trip_deviation = 1e-6 * info.tcpi_rttvar };
         return 0;
     }
 #else
     (void)fd;
 #endif
-    *received = *acknowledged = 0;
+    *out = (p2pi_os_tcp_state){ 0 };
     errno = ENOTSUP;
     return -1;
+}
+
+/* The option dates from Linux 6.15. The headers may be older than the kernel, and an old kernel refuses it. */
+void
+p2pi_os_limit_retransmission_timeout(int fd, double seconds)
+{
+#ifdef HAVE_TCP_BYTE_COUNTS
+    enum { RTO_MAX_MS = 44, SECONDS_MIN = 1, SECONDS_MAX = 120 };
+
+    set_option(fd, IPPROTO_TCP, RTO_MAX_MS, (int)(1000 * fmin(fmax(seconds, SECONDS_MIN), SECONDS_MAX)));
+#else
+    (void)fd;
+    (void)seconds;
+#endif
 }
 
 unsigned long

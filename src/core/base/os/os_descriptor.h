@@ -49,8 +49,20 @@ int p2pi_os_peer_user(int fd, unsigned long *user);
  */
 uint64_t p2pi_os_connection_id(int fd);
 
-/** Get the bytes that a TCP connection has received, and the sent bytes that were acknowledged. Returns 0 or -1. */
-int p2pi_os_byte_counts(int fd, uint64_t *received, uint64_t *acknowledged);
+/** What the kernel knows about a TCP connection. */
+typedef struct {
+    uint64_t received, acknowledged;         /* bytes of the two streams */
+    uint32_t segments;                       /* received with data, even if they were out of order */
+    unsigned timeouts;                       /* consecutive ones of the oldest unacknowledged segment */
+    double round_trip, round_trip_deviation; /* seconds, smoothed as in RFC 6298 */
+} p2pi_os_tcp_state;
+
+/** Returns true if this build can obtain that state. */
+bool p2pi_os_has_tcp_state(void);
+/** Returns 0, or -1 with a zeroed state if the system cannot tell. */
+int p2pi_os_tcp_look(int fd, p2pi_os_tcp_state *out);
+/** Limit the time between two retransmissions, if the system can. The limit is at least 1 s. */
+void p2pi_os_limit_retransmission_timeout(int fd, double seconds);
 /** Returns the bytes of a connection that its other end has not taken yet. It returns 0 if the system cannot tell. */
 unsigned long p2pi_os_unsent_bytes(int fd);
 /** Returns the received bytes of a connection that wait in the kernel. It returns 0 if the system cannot tell. */

@@ -1,7 +1,4 @@
-/*
- * Checks two things that ZeroMQ omits in an incoming CURVE stream: that no frame has been deleted or merged, and that
- * a server begins with WELCOME. See frame_order.h.
- */
+/* Checks that no frame of a CURVE stream has been deleted or merged, which ZeroMQ omits. See frame_order.h. */
 #include "core/transport/dial/frame_order.h"
 
 #include <string.h>
@@ -37,7 +34,7 @@ check_head(p2pi_frame_order *self)
     self->skipped = len - NAME - NONCE;
     if (index == 0)
         self->is_client = memcmp(body, "\5HELLO", 6) == 0;
-    if (len < NAME + NONCE || (index == 0 && !self->is_client && memcmp(body, "\7WELCOME", NAME) != 0))
+    if (len < NAME + NONCE)
         return false;
     return index < P2PI_HANDSHAKE_FRAMES ||
            ((self->head[0] & ~LONG_FLAG) == 0 && big_endian(body + NAME, NONCE) == index + self->is_client);

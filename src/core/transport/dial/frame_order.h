@@ -3,9 +3,6 @@
  * the last one, and obeys the flags in the plain-text header of a frame. A relay could thus delete or merge frames,
  * and so join the pieces of different messages. CURVE authenticates the nonce, so consecutive nonces prove that no
  * frame is missing.
- *
- * A client of ZeroMQ also accepts READY before WELCOME. It then uses uninitialised memory as the session key, which
- * an impostor can fill with bytes of its choice. A server must therefore begin with WELCOME.
  */
 #ifndef P2PI_FRAME_ORDER_H
 #define P2PI_FRAME_ORDER_H

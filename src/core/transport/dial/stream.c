@@ -52,6 +52,7 @@ connect_to(p2pi_stream *self, const struct addrinfo *address, double deadline)
     if (self->source != 0 && bind(self->fd, (const struct sockaddr *)&source, sizeof source) != 0 &&
         errno != EADDRNOTAVAIL)
         return fail_with(errno);
+    p2pi_os_limit_retransmission_timeout(self->fd, 0); /* a SYN is too short to flood any line */
     if (connect(self->fd, address->ai_addr, address->ai_addrlen) != 0 && errno != EINPROGRESS)
         return fail_with(errno);
     P2P_TRY(await(self, POLLOUT, deadline));

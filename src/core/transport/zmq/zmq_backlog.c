@@ -5,8 +5,10 @@
  */
 #include "core/transport/zmq/zmq_backlog.h"
 
+#include "core/base/clock.h"
 #include "core/base/grow.h"
 #include "core/base/os/os_descriptor.h"
+#include "core/transport/backoff.h"
 #include "core/transport/transport.h"
 
 #include <pthread.h>
@@ -15,23 +17,26 @@
 #include <sys/param.h>
 
 enum { OVERFLOWS = 16 }; /* queued overflow reports; a quarantine needs fewer */
+/* A connection can end between two inspections with an unknown backlog, so it counts as at least this part of a limit. */
+enum { ENDED_DIVISOR = 16 };
 
-/*
- * One descriptor. ZeroMQ can reuse it at any time, and deliver the frames of a connection before that is watched. So
- * a delivery first becomes a credit, and the next check gives it to the connection that has the descriptor by then.
- * An error thus never raises a backlog.
- */
+/* One descriptor. */
 typedef struct {
     p2pi_accepted connection; /* its socket is 0 if none is watched */
-    bool is_closed;           /* by a limit. ZeroMQ may not have noticed it yet */
-    bool is_latest;           /* it has delivered the last message of `sender` */
+    uint64_t serial;          /* messages with a lower one are from earlier connections */
+    bool is_authenticated;
+    bool is_closed; /* by a limit. ZeroMQ may not have noticed it yet */
+    bool is_latest; /* it has delivered the last message of `sender` */
     uint32_t sender;
-    uint64_t credit, delivered, backlog; /* bytes */
+    uint64_t delivered, backlog; /* bytes */
+    p2pi_backoff backoff;
 } watched_descriptor;
 
 struct p2pi_backlogs {
     pthread_mutex_t lock; /* protects all members */
     uint64_t limit;
+    bool has_settled;
+    uint64_t ended;         /* backlog of the connections that have ended since the last settlement */
     watched_descriptor *of; /* by descriptor */
     size_t count, capacity;
     p2pi_overflow overflows[OVERFLOWS];
@@ -64,8 +69,6 @@ p2pi_backlogs_destroy(p2pi_backlogs **self)
 void
 p2pi_backlogs_set_limit(p2pi_backlogs *self, uint64_t limit)
 {
-    if (self == NULL)
-        return;
     pthread_mutex_lock(&self->lock);
     self->limit = limit;
     pthread_mutex_unlock(&self->lock);
@@ -88,54 +91,102 @@ find(p2pi_backlogs *self, int fd)
     return &self->of[fd];
 }
 
-/* Start tracking a connection's backlog unless it is already known. One that cannot be tracked is closed. */
-void
-p2pi_backlogs_watch(p2pi_backlogs *self, const p2pi_accepted *connection)
+/* The connection has ended, and ZeroMQ may still hold its messages. */
+static void
+retire(p2pi_backlogs *self, watched_descriptor *d)
 {
-    if (self == NULL)
-        return;
+    if (self->has_settled && d->is_authenticated && !d->is_latest)
+        self->ended += MAX(d->backlog, self->limit / ENDED_DIVISOR);
+    *d = (watched_descriptor){ 0 };
+}
+
+void
+p2pi_backlogs_watch(p2pi_backlogs *self, const p2pi_accepted *connection, uint64_t serial)
+{
     pthread_mutex_lock(&self->lock);
     watched_descriptor *d = find(self, connection->fd);
 
     if (d == NULL)
         p2pi_accepted_close(connection);
-    else if (d->connection.socket != connection->socket &&
-             p2pi_os_connection_id(connection->fd) == connection->socket)
-        *d = (watched_descriptor){ .connection = *connection, .credit = d->credit };
+    else {
+        retire(self, d);
+        *d = (watched_descriptor){ .connection = *connection, .serial = serial };
+    }
     pthread_mutex_unlock(&self->lock);
 }
 
+/* Returns NULL if the connection is known to have ended. The caller holds the lock. */
+static watched_descriptor *
+find_origin(const p2pi_backlogs *self, p2pi_connection_ref origin)
+{
+    watched_descriptor *d = origin.fd >= 0 && (size_t)origin.fd < self->count ? &self->of[origin.fd] : NULL;
+
+    return d != NULL && d->connection.socket != 0 && d->serial <= origin.serial ? d : NULL;
+}
+
+bool
+p2pi_backlogs_find(p2pi_backlogs *self, p2pi_connection_ref origin, p2pi_accepted *out)
+{
+    pthread_mutex_lock(&self->lock);
+    const watched_descriptor *d = find_origin(self, origin);
+
+    if (d != NULL)
+        *out = d->connection;
+    pthread_mutex_unlock(&self->lock);
+    return d != NULL;
+}
+
+/* A status query has the key of a node, but sends a single message, which must not displace that node's connection. */
 static void
 make_latest(p2pi_backlogs *self, watched_descriptor *latest, uint32_t sender)
 {
-    for (watched_descriptor *d = self->of; d < self->of + self->count; d++)
-        if (d->sender == sender)
-            d->is_latest = false;
+    for (watched_descriptor *d = self->of; d < self->of + self->count; d++) {
+        if (!d->is_latest || d->sender != sender)
+            continue;
+        if (latest->delivered == 0)
+            return;
+        d->is_latest = false;
+    }
     latest->sender = sender;
     latest->is_latest = true;
 }
 
 /* Deduct delivered bytes from a connection's backlog, and make it the latest connection of its sender. */
 void
-p2pi_backlogs_delivered(p2pi_backlogs *self, int fd, uint32_t sender, size_t bytes)
+p2pi_backlogs_delivered(p2pi_backlogs *self, p2pi_connection_ref origin, uint32_t sender, size_t bytes)
 {
-    if (self == NULL || fd < 0)
-        return;
     pthread_mutex_lock(&self->lock);
-    watched_descriptor *d = find(self, fd);
+    watched_descriptor *d = find_origin(self, origin);
 
-    if (d != NULL)
-        d->credit += bytes;
-    if (d != NULL && sender != P2PI_SENDER_UNKNOWN && !(d->is_latest && d->sender == sender))
+    if (d != NULL && sender != P2PI_SENDER_UNKNOWN && !d->is_latest)
         make_latest(self, d, sender);
+    if (d != NULL)
+        d->delivered += bytes;
     pthread_mutex_unlock(&self->lock);
+}
+
+void
+p2pi_backlogs_settle(p2pi_backlogs *self)
+{
+    pthread_mutex_lock(&self->lock);
+    self->ended = 0;
+    self->has_settled = true;
+    pthread_mutex_unlock(&self->lock);
+}
+
+bool
+p2pi_backlogs_are_stranded(p2pi_backlogs *self)
+{
+    pthread_mutex_lock(&self->lock);
+    const bool are_stranded = self->ended > self->limit;
+
+    pthread_mutex_unlock(&self->lock);
+    return are_stranded;
 }
 
 bool
 p2pi_backlogs_is_latest(p2pi_backlogs *self, int fd)
 {
-    if (self == NULL)
-        return false;
     pthread_mutex_lock(&self->lock);
     const bool is_latest = (size_t)fd < self->count && self->of[fd].is_latest;
 
@@ -143,28 +194,22 @@ p2pi_backlogs_is_latest(p2pi_backlogs *self, int fd)
     return is_latest;
 }
 
-/*
- * Update a connection's backlog from the kernel's byte counters, unless its descriptor has been reused meanwhile.
- * Credit beyond the received bytes is discarded, so that it cannot hide a later backlog.
- */
+/* Update a connection's backlog from the kernel's byte counters, unless it has ended meanwhile. */
 static void
-measure(watched_descriptor *d)
+measure(p2pi_backlogs *self, watched_descriptor *d, double now)
 {
-    uint64_t received, acknowledged;
-    const bool has_counts = p2pi_os_byte_counts(d->connection.fd, &received, &acknowledged) == 0;
-    const uint64_t unread = has_counts ? p2pi_os_unread_bytes(d->connection.fd) : 0;
+    p2pi_os_tcp_state tcp;
+    const uint64_t unread =
+        p2pi_os_tcp_look(d->connection.fd, &tcp) == 0 ? p2pi_os_unread_bytes(d->connection.fd) : 0;
 
-    d->backlog = 0;
-    if (p2pi_os_connection_id(d->connection.fd) != d->connection.socket) {
-        d->connection.socket = 0;
+    if (!p2pi_accepted_is_open(&d->connection)) {
+        retire(self, d);
         return;
     }
-    if (!has_counts)
-        return;
-    d->delivered = MIN(d->delivered + d->credit, received);
-    d->credit = 0;
-    if (received > d->delivered + unread)
-        d->backlog = received - d->delivered - unread;
+    d->is_authenticated = d->is_authenticated || p2pi_accepted_look(&d->connection) == P2PI_ACCEPTED_READY;
+    d->backlog = tcp.received - MIN(d->delivered + unread, tcp.received);
+    if (!d->connection.is_local && 1000 * (now - d->backoff.updated_at) >= P2PI_BACKOFF_PERIOD)
+        p2pi_backoff_update(&d->backoff, d->connection.fd, now);
 }
 
 /* ---- limits */
@@ -176,7 +221,6 @@ end_connection(p2pi_backlogs *self, watched_descriptor *d)
     if (self->overflow_count < OVERFLOWS)
         self->overflows[self->overflow_count++] = (p2pi_overflow){ d->connection.source, d->backlog > self->limit };
     d->is_closed = true;
-    d->backlog = 0;
 }
 
 /* If the connections that share a limit exceed it, return the one with the largest backlog, and otherwise NULL. */
@@ -187,7 +231,7 @@ find_excess(p2pi_backlogs *self)
     uint64_t sum = 0;
 
     for (watched_descriptor *d = self->of; d < self->of + self->count; d++) {
-        if (d->is_latest)
+        if (d->is_latest || d->is_closed)
             continue;
         sum += d->backlog;
         if (fullest == NULL || d->backlog > fullest->backlog)
@@ -199,17 +243,16 @@ find_excess(p2pi_backlogs *self)
 size_t
 p2pi_backlogs_check(p2pi_backlogs *self)
 {
+    const double now = p2pi_clock();
     size_t watched = 0;
 
-    if (self == NULL)
-        return 0;
     pthread_mutex_lock(&self->lock);
     for (watched_descriptor *d = self->of; d < self->of + self->count; d++) {
-        if (d->connection.socket == 0 || d->is_closed)
+        if (d->connection.socket == 0)
             continue;
         watched++;
-        measure(d);
-        if (d->backlog > self->limit)
+        measure(self, d, now);
+        if (d->backlog > self->limit && !d->is_closed)
             end_connection(self, d);
     }
     for (watched_descriptor *d = find_excess(self); d != NULL; d = find_excess(self))
@@ -221,8 +264,6 @@ p2pi_backlogs_check(p2pi_backlogs *self)
 bool
 p2pi_backlogs_next_overflow(p2pi_backlogs *self, p2pi_overflow *out)
 {
-    if (self == NULL)
-        return false;
     pthread_mutex_lock(&self->lock);
     const bool is_found = self->overflow_count > 0;
 

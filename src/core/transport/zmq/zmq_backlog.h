@@ -8,9 +8,13 @@
  * computing.
  *
  * A member can open many connections, but only the one that most recently delivered a message from it has an
- * individual limit. All others share a single limit.
+ * individual limit. All others share a single limit. A member could still fill and close its connections one after
+ * the other while the node computes, so those that have ended share a limit too, until the node has read everything.
  *
- * This requires Linux's TCP byte counters. Outgoing connections are limited by their tunnels (dial/splice.h).
+ * ZeroMQ names a message's connection only by its descriptor, which may belong to a newer connection by the time the
+ * message is read. The serial of the handshake (zmq_zap.h) tells the two apart.
+ *
+ * This requires Linux's TCP byte counters. Outgoing connections are limited by their tunnels (dial/tunnel.h).
  */
 #ifndef P2PI_ZMQ_BACKLOG_H
 #define P2PI_ZMQ_BACKLOG_H
@@ -21,21 +25,33 @@
 
 typedef struct p2pi_backlogs p2pi_backlogs;
 
+/** The connection of a message. */
+typedef struct {
+    int fd;
+    uint64_t serial;
+} p2pi_connection_ref;
+
 /** A connection that was closed. */
 typedef struct {
     uint64_t source; /* as in p2pi_accepted */
     bool is_proven;  /* it has exceeded the limit alone, and was not only the fullest of those that share one */
 } p2pi_overflow;
 
-/** NULL: P2P_ENOMEM. All other functions are thread-safe, and do nothing if self is NULL. */
+/** NULL: P2P_ENOMEM. All other functions are thread-safe. */
 p2pi_backlogs *p2pi_backlogs_new(uint64_t limit);
 void p2pi_backlogs_destroy(p2pi_backlogs **self);
 void p2pi_backlogs_set_limit(p2pi_backlogs *self, uint64_t limit);
 
-/** Watch a connection, unless it is known. Without memory, the connection is closed. */
-void p2pi_backlogs_watch(p2pi_backlogs *self, const p2pi_accepted *connection);
-/** ZeroMQ has delivered these bytes of the stream of a descriptor. sender: the rank of their key. */
-void p2pi_backlogs_delivered(p2pi_backlogs *self, int fd, uint32_t sender, size_t bytes);
+/** Watch a new connection, whose handshake will have at least this serial. Without memory, it is closed. */
+void p2pi_backlogs_watch(p2pi_backlogs *self, const p2pi_accepted *connection, uint64_t serial);
+/** Get the connection of a message. Returns false if a newer one has its descriptor. */
+bool p2pi_backlogs_find(p2pi_backlogs *self, p2pi_connection_ref origin, p2pi_accepted *out);
+/** ZeroMQ has delivered these bytes of the stream of a connection. sender: the rank of their key. */
+void p2pi_backlogs_delivered(p2pi_backlogs *self, p2pi_connection_ref origin, uint32_t sender, size_t bytes);
+/** ZeroMQ has delivered all messages. Connections that end are counted only if the owner calls this regularly. */
+void p2pi_backlogs_settle(p2pi_backlogs *self);
+/** Returns true if the connections that have ended since then exceed their limit. */
+bool p2pi_backlogs_are_stranded(p2pi_backlogs *self);
 /** Returns true if a descriptor has delivered the last message of some member. */
 bool p2pi_backlogs_is_latest(p2pi_backlogs *self, int fd);
 /** Close the connections that exceed their limit. Returns the number of watched connections. */

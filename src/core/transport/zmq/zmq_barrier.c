@@ -26,12 +26,13 @@ bool
 p2pi_zmq_barrier_wait(p2pi_zmq_barrier *self)
 {
     zmq_pollitem_t item = { .socket = self->monitor, .events = ZMQ_POLLIN };
+    p2pi_zmq_details details;
 
     for (int i = 0; i < self->threads; i++)
         if (zmq_setsockopt(self->socket, ZMQ_AFFINITY, &(uint64_t){ UINT64_C(1) << i }, sizeof(uint64_t)) != 0 ||
             !p2pi_zmq_apply(zmq_connect, self->socket, nowhere))
             return false;
-    for (int passed = 0; passed < self->threads; passed += p2pi_zmq_event(self->monitor, &(int){ 0 }) != 0)
+    for (int passed = 0; passed < self->threads; passed += p2pi_zmq_event(self->monitor, &details) != 0)
         if (p2pi_zmq_poll(&item, 1, -1) < 0)
             return false;
     return p2pi_zmq_apply(zmq_disconnect, self->socket, nowhere);

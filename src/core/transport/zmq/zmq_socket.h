@@ -81,10 +81,13 @@ bool p2pi_zmq_equal(zmq_msg_t *a, zmq_msg_t *b);
  * NULL.
  */
 bool p2pi_zmq_monitor(void **out, void *context, void *socket, int events);
-/** Returns the next event of a monitor and sets its value, or returns 0. */
-int p2pi_zmq_event(void *monitor, int *value);
-/** As p2pi_zmq_event, but discard the events of all local endpoints other than this one. */
-int p2pi_zmq_event_at(void *monitor, const char *endpoint, int *value);
+/** An event of a monitor. */
+typedef struct {
+    int value;          /* such as a descriptor */
+    char endpoint[256]; /* the local end of an accepted connection */
+} p2pi_zmq_details;
+/** Returns the next event of a monitor and sets its details, or returns 0. */
+int p2pi_zmq_event(void *monitor, p2pi_zmq_details *details);
 
 /** Returns true if the socket has the event ZMQ_POLLIN or ZMQ_POLLOUT. socket may be NULL. */
 bool p2pi_zmq_has(void *socket, int event);
