@@ -25,6 +25,13 @@ dist_check_SCRIPTS += %D%/packet_faults.sh
 TESTS += %D%/packet_faults.sh
 EXTRA_DIST += %D%/packet_faults.py
 
+dist_check_SCRIPTS += %D%/hostile_peers.sh
+TESTS += %D%/hostile_peers.sh
+EXTRA_DIST += %D%/hostile_peers.py %D%/curve_peer.py
+
+dist_check_SCRIPTS += %D%/shaped_lines.sh
+TESTS += %D%/shaped_lines.sh
+
 dist_check_SCRIPTS += %D%/process_faults.sh
 TESTS += %D%/process_faults.sh
 EXTRA_DIST += %D%/process_faults.py
@@ -33,4 +40,4 @@ EXTRA_DIST += %D%/process_faults.py
 .PHONY: check-faults
 check-faults: check_faults$(EXEEXT) check_endurance$(EXEEXT) p2popt$(EXEEXT)
 	FAULT_SEEDS=$${FAULT_SEEDS:-20} FAULTS=long $(MAKE) check \
-		TESTS="check_faults check_endurance %D%/packet_faults.sh %D%/process_faults.sh"
+		TESTS="check_faults check_endurance %D%/packet_faults.sh %D%/shaped_lines.sh %D%/process_faults.sh"

@@ -21,7 +21,8 @@ fuzz_programs = \
 	fuzz_survey \
 	fuzz_swarm \
 	fuzz_ticket \
-	fuzz_wire
+	fuzz_wire \
+	fuzz_zmtp
 fuzz_cppflags = $(AM_CPPFLAGS) -I$(top_srcdir)/tests/fuzz
 EXTRA_DIST += %D%/corpus
 if FUZZ
@@ -136,6 +137,12 @@ fuzz_swarm_SOURCES = %D%/fuzz_swarm.c $(fuzz_driver)
 fuzz_swarm_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"swarm\"
 fuzz_swarm_LDFLAGS = $(fuzz_ldflags)
 fuzz_swarm_LDADD = $(internal_ldadd)
+
+fuzz_zmtp_SOURCES = %D%/fuzz_zmtp.c tests/unit/transport/curve_server.c tests/unit/transport/curve_server.h \
+	$(fuzz_driver)
+fuzz_zmtp_CPPFLAGS = $(fuzz_cppflags) -I$(top_srcdir)/tests/unit/transport -DFUZZ_CORPUS=\"zmtp\"
+fuzz_zmtp_LDFLAGS = $(fuzz_ldflags)
+fuzz_zmtp_LDADD = $(internal_ldadd)
 
 wire_sources = %D%/fuzz_wire.h tests/unit/node/post_office.c tests/unit/node/post_office.h
 wire_cppflags = $(fuzz_cppflags) -I$(top_srcdir)/tests/unit/node

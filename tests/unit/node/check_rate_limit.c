@@ -157,6 +157,8 @@ static struct {
     size_t notices[P2PI_TOPICS];      /* likewise, without acknowledgements */
     size_t requests;                  /* for a model, which the restarted node has sent to one honest neighbour */
     size_t acknowledged[P2PI_TOPICS]; /* notices of the last attacker, at the restarted node */
+    double surplus, surplus_at;       /* of the updates on that edge over the refill, and the time of the last one */
+    double burst;                     /* the largest surplus */
 } sent;
 
 /*
@@ -195,6 +197,14 @@ agreement_of(const p2pi_header *h, const uint8_t *payload)
 }
 
 static void
+count_update(void)
+{
+    sent.surplus = fmax(sent.surplus - P2PI_TOKENS_PER_SECOND * (now() - sent.surplus_at), 0) + 1;
+    sent.surplus_at = now();
+    sent.burst = fmax(sent.burst, sent.surplus);
+}
+
+static void
 visit_message(uint32_t from, uint32_t to, const p2pi_header *h, uint8_t *payload)
 {
     const bool is_first_edge = from < honest && to == machine(from)->node.near.peers[0];
@@ -203,6 +213,8 @@ visit_message(uint32_t from, uint32_t to, const p2pi_header *h, uint8_t *payload
     p2pi_notice notice;
 
     sent.messages[h->kind] += is_counted;
+    if (is_counted && h->kind == P2PI_LINK_STATE)
+        count_update();
     sent.requests += is_first_edge && from == restarted && h->kind == P2PI_MODEL_REQUEST;
     if (counts != NULL)
         visit_posts(payload, h->payload, is_counted ? counts : NULL, from >= honest && to < honest);
@@ -416,6 +428,18 @@ expect_no_offence(void)
     }
 }
 
+/*
+ * The receiver's burst on a sparse graph is so large that a short attack causes no offence even if the sender refills
+ * its bucket too quickly. So compare the forwarded updates with the refill itself; see "The rate limit" in PROTOCOL.md.
+ */
+static void
+expect_limited_updates(void)
+{
+    const double edges = (double)(nodes * machine(0)->node.near.degree) / 2, share = 512 + edges;
+
+    ck_assert_double_le(sent.burst, share + (double)nodes); /* the node's own updates have a higher priority */
+}
+
 static void
 print_counts(const char *topology, progress p)
 {
@@ -492,6 +516,7 @@ START_TEST(attackers_cannot_provoke_an_offence)
     else
         expect_provoked_messages(_i, p.means);
     expect_no_offence();
+    expect_limited_updates();
     if (!is_sparse)
         ck_assert_uint_ge(p.means, 8);
     ck_assert_double_lt(p.ended - p.began, 1.1 * ROUNDS * ROUND_SECONDS);
