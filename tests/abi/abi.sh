@@ -31,6 +31,8 @@ check "and with those of 0.6.0, whose structs are the smallest" old_program_runs
 check "and with those of 0.7.0" old_program_runs -I"$recorded-0.7.0" -I"$recorded-0.6.0"
 check "and with those of 0.8.0" old_program_runs -I"$recorded-0.8.0" -I"$recorded-0.7.0" -I"$recorded-0.6.0"
 check "and with those of 0.9.0" old_program_runs -I"$recorded-0.9.0" -I"$recorded-0.8.0" -I"$recorded-0.7.0" -I"$recorded-0.6.0"
+check "and with those of 0.10.0" old_program_runs -I"$recorded-0.10.0" -I"$recorded-0.9.0" -I"$recorded-0.8.0" \
+    -I"$recorded-0.7.0" -I"$recorded-0.6.0"
 
 # One line for each struct of the stable headers: its name, and whether it grows or never changes.
 kinds_of_structs() {
