@@ -1,8 +1,4 @@
-/*
- * Closes connections through which a member could exhaust the memory. A connection's *backlog* is the bytes that
- * ZeroMQ has read from it but not yet delivered. Each member's latest connection has its own limit, and all others
- * share one. See zmq_backlog.h.
- */
+/* Measures the backlog of each accepted connection, and closes those that exceed a limit. See zmq_backlog.h. */
 #include "core/transport/zmq/zmq_backlog.h"
 
 #include "core/base/clock.h"
@@ -12,6 +8,7 @@
 #include "core/transport/transport.h"
 
 #include <pthread.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -24,6 +21,8 @@ enum { ENDED_DIVISOR = 16 };
 typedef struct {
     p2pi_accepted connection; /* its socket is 0 if none is watched */
     uint64_t serial;          /* messages with a lower one are from earlier connections */
+    bool has_grant;
+    char key[41]; /* of that grant; empty: there were several */
     bool is_authenticated;
     bool is_closed; /* by a limit. ZeroMQ may not have noticed it yet */
     bool is_latest; /* it has delivered the last message of `sender` */
@@ -113,6 +112,32 @@ p2pi_backlogs_watch(p2pi_backlogs *self, const p2pi_accepted *connection, uint64
         *d = (watched_descriptor){ .connection = *connection, .serial = serial };
     }
     pthread_mutex_unlock(&self->lock);
+}
+
+void
+p2pi_backlogs_grant(p2pi_backlogs *self, const p2pi_grant *grant)
+{
+    pthread_mutex_lock(&self->lock);
+    for (watched_descriptor *d = self->of; d < self->of + self->count; d++) {
+        if (d->connection.socket == 0 || d->is_authenticated || d->connection.source != grant->source)
+            continue;
+        if (!d->has_grant)
+            memcpy(d->key, grant->key, sizeof d->key);
+        else if (strcmp(d->key, grant->key) != 0)
+            d->key[0] = '\0';
+        d->has_grant = true;
+    }
+    pthread_mutex_unlock(&self->lock);
+}
+
+bool
+p2pi_backlogs_has_grant(p2pi_backlogs *self, int fd)
+{
+    pthread_mutex_lock(&self->lock);
+    const bool has_grant = (size_t)fd < self->count && self->of[fd].has_grant;
+
+    pthread_mutex_unlock(&self->lock);
+    return has_grant;
 }
 
 /* Returns NULL if the connection is known to have ended. The caller holds the lock. */
@@ -219,19 +244,27 @@ end_connection(p2pi_backlogs *self, watched_descriptor *d)
 {
     p2pi_accepted_close(&d->connection);
     if (self->overflow_count < OVERFLOWS)
-        self->overflows[self->overflow_count++] = (p2pi_overflow){ d->connection.source, d->backlog > self->limit };
+        snprintf(self->overflows[self->overflow_count++].key, sizeof d->key, "%s",
+                 d->backlog > self->limit ? d->key : "");
     d->is_closed = true;
 }
 
-/* If the connections that share a limit exceed it, return the one with the largest backlog, and otherwise NULL. */
+/* The guard limits unauthenticated connections, whose bytes must not count against those of a member. */
+static bool
+shares_a_limit(const watched_descriptor *d)
+{
+    return d->backlog > 0 && d->is_authenticated && !d->is_latest && !d->is_closed;
+}
+
+/* If the connections that share the limit of this key exceed it, return the fullest one, and otherwise NULL. */
 static watched_descriptor *
-find_excess(p2pi_backlogs *self)
+find_excess(p2pi_backlogs *self, const char *key)
 {
     watched_descriptor *fullest = NULL;
     uint64_t sum = 0;
 
     for (watched_descriptor *d = self->of; d < self->of + self->count; d++) {
-        if (d->is_latest || d->is_closed)
+        if (!shares_a_limit(d) || strcmp(d->key, key) != 0)
             continue;
         sum += d->backlog;
         if (fullest == NULL || d->backlog > fullest->backlog)
@@ -255,8 +288,9 @@ p2pi_backlogs_check(p2pi_backlogs *self)
         if (d->backlog > self->limit && !d->is_closed)
             end_connection(self, d);
     }
-    for (watched_descriptor *d = find_excess(self); d != NULL; d = find_excess(self))
-        end_connection(self, d);
+    for (watched_descriptor *d = self->of, *fullest; d < self->of + self->count; d++)
+        while (shares_a_limit(d) && (fullest = find_excess(self, d->key)) != NULL)
+            end_connection(self, fullest);
     pthread_mutex_unlock(&self->lock);
     return watched;
 }

@@ -7,9 +7,12 @@
  * with a larger backlog is closed. The guard thread does the monitoring, because the node's thread may be busy
  * computing.
  *
- * A member can open many connections, but only the one that most recently delivered a message from it has an
- * individual limit. All others share a single limit. A member could still fill and close its connections one after
- * the other while the node computes, so those that have ended share a limit too, until the node has read everything.
+ * The connection that carries a member's messages, its *latest* one, has a limit of its own, and the key's other
+ * connections share a second one. ZeroMQ reveals only the address of a handshake, so the key of a connection is known
+ * if no other key was granted to that address during its handshake. Those with an unknown key share a limit too.
+ *
+ * A member could still fill and close its connections one after the other while the node computes. Those that have
+ * ended therefore share a further limit, until the node has read everything.
  *
  * ZeroMQ names a message's connection only by its descriptor, which may belong to a newer connection by the time the
  * message is read. The serial of the handshake (zmq_zap.h) tells the two apart.
@@ -31,10 +34,15 @@ typedef struct {
     uint64_t serial;
 } p2pi_connection_ref;
 
-/** A connection that was closed. */
+/** A handshake that was granted. */
 typedef struct {
     uint64_t source; /* as in p2pi_accepted */
-    bool is_proven;  /* it has exceeded the limit alone, and was not only the fullest of those that share one */
+    char key[41];    /* Z85; empty: that of a stranger */
+} p2pi_grant;
+
+/** A connection that was closed. */
+typedef struct {
+    char key[41]; /* empty: it is unknown, or the connection was only the fullest of those that share a limit */
 } p2pi_overflow;
 
 /** NULL: P2P_ENOMEM. All other functions are thread-safe. */
@@ -44,6 +52,10 @@ void p2pi_backlogs_set_limit(p2pi_backlogs *self, uint64_t limit);
 
 /** Watch a new connection, whose handshake will have at least this serial. Without memory, it is closed. */
 void p2pi_backlogs_watch(p2pi_backlogs *self, const p2pi_accepted *connection, uint64_t serial);
+/** Record a grant, which belongs to one of the unauthenticated connections from its address. */
+void p2pi_backlogs_grant(p2pi_backlogs *self, const p2pi_grant *grant);
+/** Returns true if that may have been the connection with this descriptor. */
+bool p2pi_backlogs_has_grant(p2pi_backlogs *self, int fd);
 /** Get the connection of a message. Returns false if a newer one has its descriptor. */
 bool p2pi_backlogs_find(p2pi_backlogs *self, p2pi_connection_ref origin, p2pi_accepted *out);
 /** ZeroMQ has delivered these bytes of the stream of a connection. sender: the rank of their key. */

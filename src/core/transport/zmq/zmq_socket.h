@@ -103,7 +103,7 @@ bool p2pi_zmq_send_bytes(void *socket, const void *bytes, size_t len, int flags)
 bool p2pi_zmq_take(void *socket, zmq_msg_t *message);
 /** As p2pi_zmq_take, but wait for ZMQ_RCVTIMEO. A signal also ends the wait. */
 bool p2pi_zmq_await(void *socket, zmq_msg_t *message);
-/** Discard the remaining frames of a message. */
-void p2pi_zmq_skip(void *socket);
+/** Discard the remaining frames of a message. Returns their bytes in an encrypted stream. */
+size_t p2pi_zmq_skip(void *socket);
 
 #endif
