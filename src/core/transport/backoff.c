@@ -3,7 +3,9 @@
 
 #include <math.h>
 
-/* Seconds. A line that is idle between two bursts has short round trips, which must not erase the memory of a burst. */
+/*
+ * Seconds. A line that is idle between two bursts has short round trips, which must not erase the memory of a burst.
+ */
 enum { HALF_LIFE = 60 };
 enum { BACKOFF_FACTOR = 2 }; /* TCP may still back off once, in case the queues have grown */
 enum { SHORTEST_LIMIT = 1 }; /* seconds; Linux allows no less */

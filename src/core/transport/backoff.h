@@ -1,7 +1,7 @@
 /*
  * Limits the exponential backoff of TCP's retransmissions. Without a limit, a connection stays silent after an outage
- * for up to as long as the outage itself has lasted. A fixed limit would flood a slow line, on which a packet can wait
- * for many seconds, so the limit follows the longest recent round-trip time.
+ * for up to as long as the outage itself has lasted. A fixed limit would flood a slow line, on which a packet can
+ * wait for many seconds, so the limit follows the longest recent round-trip time.
  *
  * Only Linux 6.15 and later can enforce the limit.
  */

@@ -430,7 +430,8 @@ expect_no_offence(void)
 
 /*
  * The receiver's burst on a sparse graph is so large that a short attack causes no offence even if the sender refills
- * its bucket too quickly. So compare the forwarded updates with the refill itself; see "The rate limit" in PROTOCOL.md.
+ * its bucket too quickly. So compare the forwarded updates with the refill itself; see "The rate limit" in
+ * PROTOCOL.md.
  */
 static void
 expect_limited_updates(void)

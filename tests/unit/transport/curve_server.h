@@ -1,4 +1,6 @@
-/* The server's side of CurveZMQ (RFC 26), written independently of the client, so that a test can choose every byte. */
+/*
+ * The server's side of CurveZMQ (RFC 26), written independently of the client, so that a test can choose every byte.
+ */
 #ifndef CURVE_SERVER_H
 #define CURVE_SERVER_H
 

@@ -46,7 +46,9 @@ typedef enum {
 
 /** Pay for a handshake of a key in Z85, which comes from the address `source` (accepted.h). */
 p2pi_handshake_decision p2pi_budgets_handshake(p2pi_budgets *self, const char *key, uint64_t source, double now);
-/** Charge a member for a message of len bytes. Returns false if it is in debt, so that the message must be dropped. */
+/**
+ * Charge a member for a message of len bytes. Returns false if it is in debt, so that the message must be dropped.
+ */
 bool p2pi_budgets_charge(p2pi_budgets *self, uint32_t rank, size_t len, double now);
 /** Begin or end the quarantine of a member's key. */
 void p2pi_budgets_quarantine(p2pi_budgets *self, uint32_t rank, bool is_quarantined);

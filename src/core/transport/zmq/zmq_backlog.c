@@ -14,7 +14,10 @@
 #include <sys/param.h>
 
 enum { OVERFLOWS = 16 }; /* queued overflow reports; a quarantine needs fewer */
-/* A connection can end between two inspections with an unknown backlog, so it counts as at least this part of a limit. */
+/*
+ * A connection can end between two inspections with an unknown backlog, so it counts as at least this part of a
+ * limit.
+ */
 enum { ENDED_DIVISOR = 16 };
 
 /* One descriptor. */
@@ -115,7 +118,7 @@ p2pi_backlogs_watch(p2pi_backlogs *self, const p2pi_accepted *connection, uint64
 }
 
 void
-p2pi_backlogs_grant(p2pi_backlogs *self, const p2pi_grant *grant)
+p2pi_backlogs_grant(p2pi_backlogs *self, const p2pi_granted_handshake *grant)
 {
     pthread_mutex_lock(&self->lock);
     for (watched_descriptor *d = self->of; d < self->of + self->count; d++) {
@@ -161,7 +164,9 @@ p2pi_backlogs_find(p2pi_backlogs *self, p2pi_connection_ref origin, p2pi_accepte
     return d != NULL;
 }
 
-/* A status query has the key of a node, but sends a single message, which must not displace that node's connection. */
+/*
+ * A status query has the key of a node, but sends a single message, which must not displace that node's connection.
+ */
 static void
 make_latest(p2pi_backlogs *self, watched_descriptor *latest, uint32_t sender)
 {

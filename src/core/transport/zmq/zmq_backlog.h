@@ -38,7 +38,7 @@ typedef struct {
 typedef struct {
     uint64_t source; /* as in p2pi_accepted */
     char key[41];    /* Z85; empty: that of a stranger */
-} p2pi_grant;
+} p2pi_granted_handshake;
 
 /** A connection that was closed. */
 typedef struct {
@@ -53,7 +53,7 @@ void p2pi_backlogs_set_limit(p2pi_backlogs *self, uint64_t limit);
 /** Watch a new connection, whose handshake will have at least this serial. Without memory, it is closed. */
 void p2pi_backlogs_watch(p2pi_backlogs *self, const p2pi_accepted *connection, uint64_t serial);
 /** Record a grant, which belongs to one of the unauthenticated connections from its address. */
-void p2pi_backlogs_grant(p2pi_backlogs *self, const p2pi_grant *grant);
+void p2pi_backlogs_grant(p2pi_backlogs *self, const p2pi_granted_handshake *grant);
 /** Returns true if that may have been the connection with this descriptor. */
 bool p2pi_backlogs_has_grant(p2pi_backlogs *self, int fd);
 /** Get the connection of a message. Returns false if a newer one has its descriptor. */
