@@ -50,7 +50,7 @@ start_sites() {
 
 all_converge_without_a_failure() {
     for pid in $pids; do
-        ends "$pid" 900 && is "$status" 0 "a node" || return 1
+        wait_for 900 has_ended "$pid" && expect_exit 0 "$pid" || return 1
     done
     ! grep -e 'is absent from round' -e MTU ./*.log
 }

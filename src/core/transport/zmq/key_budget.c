@@ -200,7 +200,8 @@ p2pi_budgets_handshake(p2pi_budgets *self, const char *key, uint64_t source, dou
     if (decision == P2PI_HANDSHAKE_GRANTED) {
         pay(a, P2PI_HANDSHAKE_PRICE, now);
         a->unsettled++;
-        a->was_heard = self->are_unsettled = true;
+        a->was_heard = true;
+        self->are_unsettled = true;
         a->source = source;
     }
     pthread_mutex_unlock(&self->lock);

@@ -50,8 +50,10 @@ p2pi_backlogs_new(uint64_t limit)
 {
     p2pi_backlogs *self = calloc(1, sizeof *self);
 
-    if (self == NULL)
+    if (self == NULL || p2pi_grow("backlogs", &self->of, &self->capacity, 1, sizeof *self->of) != P2P_OK) {
+        free(self);
         return NULL;
+    }
     pthread_mutex_init(&self->lock, NULL);
     self->limit = limit;
     return self;
