@@ -38,7 +38,7 @@ typedef struct {
     size_t dim;             /* number of entries in x */
     size_t budgets;         /* number of budgets */
     size_t equalities;      /* how many budgets, counting from the first, are equality constraints */
-    const double *share;    /* this node's contribution to each of the `budgets`; NULL: zeros */
+    const double *share;    /* this node's part of each budget; NULL: zeros; INFINITY: no limit */
     size_t shared;          /* number of shared entries, including the copies */
     size_t width;           /* at least the largest `shared` of any node; 0: this node's `shared` */
     const p2p_copy *copies; /* at most one for each pair of entry and node */

@@ -52,7 +52,7 @@ class LocalProblem:
         smoothness: the Lipschitz constant of `grad`.
         lo, hi: bounds on x for use with `grad`, as scalars or arrays of shape (dim,).
         share: this node's contribution to each budget. The sum of x[k] over all nodes may not exceed that of
-            share[k].
+            share[k]. An infinite share lifts the limit of an inequality.
         equalities: number of leading budgets that must be met with equality.
         shared: number of shared entries, including the copies. All neighbours can see them.
         copies: triples (entry, node, source), each requiring x[entry] to equal x[source] at the neighbour `node`.

@@ -108,7 +108,8 @@ def test_admm_refuses_a_common_vector():
     [
         ({"shared": 3}, "0 budgets and 3 shared entries: expected at most dim = 2"),
         ({"equalities": 1}, "1 equalities: expected at most the 0 budgets"),
-        ({"share": [np.inf], "shared": 1}, r"share\[0\] is inf"),
+        ({"share": [-np.inf], "shared": 1}, r"share\[0\] is -inf"),
+        ({"share": [np.inf], "equalities": 1, "shared": 1}, r"share\[0\] is inf"),
         ({"copies": [(2, 0, 0)]}, "copy 0: entry is 2"),
         ({"copies": [(0, 0, 2)]}, "copy 0: source is 2: expected one of the width = 2"),
         ({"copies": [(0, 0, 1)]}, "copy 0: source is 1: expected one of the 1 shared entries of node 0"),

@@ -94,9 +94,10 @@ def test_the_hold_of_a_lost_node_leaves_rounds_for_the_others():
     assert generators(9, 9, 9).error(run.x[:3]) < 1e-3
 
 
-def test_a_budget_that_needs_an_absent_node_gives_only_a_warning():
+@pytest.mark.parametrize("until", [110, 400])
+def test_a_budget_that_needs_an_absent_node_gives_only_a_warning(until):
     """While node 3 is away, the others have a capacity of 1.5 for a demand of 3."""
-    run = solved(generators(0.5, 0.5, 0.5, 9), cut=(3, 3, 10, 110), report_every=1)
+    run = solved(generators(0.5, 0.5, 0.5, 9), cut=(3, 3, 10, until), report_every=1)
     assert "with only 3 nodes reachable, budget 0 cannot be met" in run.log
 
 

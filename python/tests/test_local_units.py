@@ -83,7 +83,7 @@ def test_a_given_penalty_replaces_the_search():
         return (5 + w * t) / (1 + w)
 
     solve_local([LocalProblem(1, solve, share=[1])] * 3, method="admm:penalty=7", rounds=1, tolerance=0)
-    assert weights == pytest.approx([7] * 3)
+    assert weights == pytest.approx([7] * 9)  # two calls measure the size of x, and one is the round
 
 
 @pytest.mark.parametrize("penalty", [1e-6, 1e3])

@@ -47,7 +47,8 @@ typedef struct {
     p2pi_prox prox, box;    /* from the options prox and clip-value */
     double prox_weight;     /* factor of the common regulariser */
     double gradient_factor; /* multiplies each gradient */
-    double gradient_length; /* of the last gradient, in a robust run */
+    bool measures_gradient; /* in a robust run, and while the divergence test learns its scale */
+    double gradient_length; /* of the last gradient that was measured */
     bool paced;             /* as in p2pi_engine_config */
     bool begins_window;     /* first part of a later window; set by p2pi_windows_choose */
 

@@ -75,7 +75,7 @@ run(p2pi_part *self, p2p_status (*function)(void *, p2p_context *))
         p2p_vec_scale(self->context.g, self->gradient_factor);
     if (self->has_gradient)
         p2pi_options_clip(self);
-    if (self->has_gradient && self->setting.robust)
+    if (self->has_gradient && self->measures_gradient)
         self->gradient_length = p2p_vec_norm2(g);
     self->has_gradient = false;
     return p2pi_part_status(self, function != NULL ? P2PI_CALLBACK(function(self->options, &self->context)) : P2P_OK);

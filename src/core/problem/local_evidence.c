@@ -1,6 +1,6 @@
 /*
- * The convergence check for problems whose nodes are coupled by budget constraints (local_evidence.h). The optimality
- * measure is the norm of the nodes' residuals. Each node also minimises p'y over its feasible set, for the mean
+ * The convergence check for problems whose nodes are coupled by budget constraints (local_evidence.h). The
+ * evidence contains the norm of the nodes' residuals. Each node also minimises p'y over its feasible set, for the mean
  * prices p. If p'sum (y - share) > 0, the budgets cannot be met.
  */
 #include "core/problem/local_evidence.h"
@@ -31,14 +31,14 @@ largest_price(const p2p_local_vt *f, const double *mean)
     return largest;
 }
 
-/* Returns the largest magnitude in two arrays, or 1 if all are 0. The probe takes its units from such sizes. */
+/* Returns the largest finite magnitude in two arrays, or 1 if all are 0. The probe takes its units from such sizes. */
 static double
 size_of(const double *a, const double *b, size_t count)
 {
     double size = 0;
 
     for (size_t k = 0; k < count; k++)
-        size = fmax(size, fmax(fabs(a[k]), fabs(b[k])));
+        size = fmax(size, fmax(fabs(a[k]), isinf(b[k]) ? 0 : fabs(b[k])));
     return size > 0 ? size : 1;
 }
 
@@ -46,6 +46,7 @@ size_of(const double *a, const double *b, size_t count)
  * Find the point y of this node's feasible set that minimises p'y (local_evidence.h), and set `excess` to y - share.
  * y is the projection of a distant point: the large weight makes the cost negligible. Returns the uncertainty of p'y
  * for a largest price of 1. It is infinite if y follows the distant point, because the set may then be unbounded.
+ * An infinite share is replaced by a distant one, and does not count as such a move.
  */
 static double
 probe(p2p_problem *problem, const double *mean, const double *x, double *work, double *excess)
@@ -59,15 +60,16 @@ probe(p2p_problem *problem, const double *mean, const double *x, double *work, d
     for (size_t k = 0; k < f->dim; k++) {
         w[k] = k < f->budgets + f->shared ? price * size / (length * length) : 0;
         if (k < f->budgets)
-            w[k] = far * fmax(1, price / size);
-        t[k] = k < f->budgets ? f->share[k] - far * size * price_of(f, mean, k) / price : x[k];
-        y[k] = x[k];
+            w[k] = isinf(f->share[k]) ? price / size : far * fmax(1, price / size);
+        t[k] = y[k] = x[k];
+        if (k < f->budgets && !isinf(f->share[k]))
+            t[k] = f->share[k] - far * size * price_of(f, mean, k) / price;
     }
     if (p2p_local_solve(problem, w, t, y, &unused) != P2P_OK)
         return INFINITY;
     for (size_t k = 0; k < f->budgets; k++) {
-        excess[k] = y[k] - f->share[k];
-        squares += excess[k] * excess[k];
+        excess[k] = isinf(f->share[k]) ? -far * size : y[k] - f->share[k];
+        squares += isinf(f->share[k]) ? 0 : excess[k] * excess[k];
     }
     return squares < far * size * size ? (size + squares / size) / far : INFINITY;
 }
@@ -85,11 +87,11 @@ p2pi_local_evidence(p2p_problem *problem, const double *mean, const double *x, d
 }
 
 p2pi_bound
-p2pi_local_bound(const p2pi_evidence *evidence)
+p2pi_local_bound(const p2pi_evidence *evidence, double of_budgets)
 {
-    return (p2pi_bound){ .error = isfinite(evidence->spread) ? sqrt(evidence->spread) : NAN,
-                         .limit = INFINITY,
-                         .goal = RESIDUAL_GOAL };
+    const double norm = hypot(sqrt(evidence->spread), of_budgets);
+
+    return (p2pi_bound){ .error = isfinite(norm) ? norm : NAN, .limit = INFINITY, .goal = RESIDUAL_GOAL };
 }
 
 /*

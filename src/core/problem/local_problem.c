@@ -42,8 +42,9 @@ check_sizes(const p2p_local_vt *f)
     if (f->budgets + f->width == 0)
         return p2p_fail(P2P_EINVAL, "nothing couples the nodes: expected budgets or shared entries");
     for (size_t k = 0; f->share != NULL && k < f->budgets; k++)
-        if (!isfinite(f->share[k]))
-            return p2p_fail(P2P_EINVAL, "share[%zu] is %g: expected a finite number", k, f->share[k]);
+        if (!isfinite(f->share[k]) && (k < f->equalities || !(f->share[k] > 0)))
+            return p2p_fail(P2P_EINVAL, "share[%zu] is %g: expected a finite number, or infinity for an inequality",
+                            k, f->share[k]);
     return P2P_OK;
 }
 

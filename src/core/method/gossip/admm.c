@@ -12,7 +12,8 @@
  *
  * Here "solve" is the application's local problem with weight w and target t (p2p_local_solve). Each price also has a
  * coupling within the node, whose other end keeps the price of an inequality non-negative. admm_penalty.h chooses the
- * initial rho, and couplings.c adapts it.
+ * initial rho, and couplings.c adapts it. A node computes the residual of its copies, whereas the budgets are tested
+ * on sums over all nodes (core/problem/budget_sums.h).
  *
  * Sources: Bastianello, Carli, Schenato, Todescato, arXiv:1901.09252; Banjac, Rey, Goulart, Lygeros, ACC 2019.
  */
@@ -25,31 +26,34 @@
 #include <p2popt/unstable/spec_traits.h>
 #include <string.h>
 
-/* The persistent state of a block, which is also saved for a warm start. */
-typedef struct {
-    double rho;   /* initial penalty, which converts between the units of z and u */
-    double early; /* the largest |z| or |u| / rho of this node in the first rounds */
-} block_scale;
+/* The fraction of the agreed length (admm_penalty.h) that is negligible. Chosen empirically. */
+static const double negligible_share = 0.01;
+/* Limit on the ratio of the penalty within a node to the mean of its edges. Chosen empirically. */
+static const double inner_ratio_max = 30;
+/* A local solution that grows by this factor in one round is computed again. Chosen empirically. */
+static const double suspect_growth = 1e3;
 
 /* Prices and shared entries have different units, so they have separate messages and penalties. */
 typedef struct {
     size_t offset, dim; /* in the iterate v */
     p2p_collective *references;
-    double rate, damping; /* of the references, and of the updates of z and u */
+    double rate; /* of the references */
     p2pi_admm_weight weight;
-    block_scale *scale;
+    double length;       /* the largest p2pi_admm_find_length of all nodes */
+    double *initial_rho; /* in the state, so that a warm start needs no search */
+    p2pi_block_scale scale;
 } entry_block;
 
 typedef struct {
     p2p_method_options common;
     double penalty;
     const p2p_local_vt *f;
-    p2p_vec state;  /* the block scales, the local x, the prices, then all couplings */
+    p2p_vec state;  /* the initial penalties, the local x, the prices, then all couplings */
     double *price;  /* of each budget, in the state */
     double *search; /* scratch for the search for the initial penalty */
     bool has_begun;
-    p2pi_entry_size *sizes; /* for each entry of v: the magnitudes that normalise its residual */
     entry_block prices, shared;
+    double own_length; /* of the shared entries of this node, which may be much smaller than those of others */
     p2pi_admm_edge *edges;
     size_t degree;
     /* the couplings of the prices within this node */
@@ -59,9 +63,10 @@ typedef struct {
     p2p_vec offers;
     bool sends_offers;     /* set by send_offers: this node sent offers in this round */
     p2p_vec weights, sums; /* W and W T for each entry of v */
+    p2p_vec multipliers;   /* for each entry of v, minus the sum of the u of its copies */
     p2p_vec w, t;          /* weight and target for each entry of the local x */
     p2p_vec heard;         /* the new references of the neighbours, then of this node */
-    /* of the local x; infinite unless all its couplings are synchronised with their other ends */
+    /* of the local solver and the copies; infinite unless all couplings are synchronised with their other ends */
     double residual;
 } admm;
 
@@ -96,18 +101,30 @@ holds_budgets(const admm *s, const p2p_context *m, const p2pi_admm_edge *e)
     return e->status->known && s->f->budgets > 0 && !p2p_is_released(m, (size_t)(e - s->edges));
 }
 
+static void
+begin_block(entry_block *b, double rho)
+{
+    b->scale.rho = *b->initial_rho = rho;
+    b->scale.least = negligible_share * (b->length > 0 ? b->length : 1);
+}
+
+/* Returns the weight of the local problem with which a block begins. */
+static double
+weight_of(const admm *s, const entry_block *b)
+{
+    return p2p_is_auto(s->penalty) ? p2pi_admm_agreed_weight(&b->weight) : s->penalty;
+}
+
 /* Set the initial penalties. Couplings restored from a warm start or a checkpoint keep theirs. */
 static void
 begin(admm *s)
 {
-    const double given = p2p_is_auto(s->penalty) ? 0 : s->penalty;
-
-    s->prices.scale->rho = p2pi_admm_price_penalty(given > 0 ? given : p2pi_admm_agreed_weight(&s->prices.weight));
-    s->shared.scale->rho = given > 0 ? given : p2pi_admm_agreed_weight(&s->shared.weight);
-    p2pi_couplings_begin(s->inner, s->prices.scale->rho);
+    begin_block(&s->prices, p2pi_admm_price_penalty(weight_of(s, &s->prices)));
+    begin_block(&s->shared, weight_of(s, &s->shared));
+    p2pi_couplings_begin(s->inner, s->prices.scale.rho);
     for (p2pi_admm_edge *e = s->edges; e < s->edges + s->degree; e++) {
-        p2pi_couplings_begin(e->prices, s->prices.scale->rho);
-        p2pi_couplings_begin(e->copies, s->shared.scale->rho);
+        p2pi_couplings_begin(e->prices, s->prices.scale.rho);
+        p2pi_couplings_begin(e->copies, s->shared.scale.rho);
     }
     s->has_begun = true;
 }
@@ -126,6 +143,7 @@ add_couplings(admm *s, const p2p_context *m)
 
     p2p_vec_zero(s->weights);
     p2p_vec_zero(s->sums);
+    p2p_vec_zero(s->multipliers);
     p2pi_couplings_add(s->inner, weights, sums);
     for (const p2pi_admm_edge *e = s->edges; e < s->edges + s->degree; e++) {
         if (e->status->joined || m->round == 0)
@@ -133,75 +151,39 @@ add_couplings(admm *s, const p2p_context *m)
         else if (holds_budgets(s, m, e))
             p2pi_couplings_add_multipliers(e->prices, sums);
         p2pi_couplings_add(e->copies, weights + s->shared.offset, sums + s->shared.offset);
+        p2pi_couplings_add_multipliers(e->copies, entries(s->multipliers) + s->shared.offset);
         is_complete &= e->status->known != 0;
     }
     /* While some copies are unknown the local problem may have no solution, so a proximal term stands in for them. */
     for (size_t k = s->shared.offset; k < s->weights.dim && !is_complete; k++)
         if (weights[k] == 0) {
-            weights[k] = s->shared.scale->rho;
+            weights[k] = s->shared.scale.rho;
             sums[k] = weights[k] * v[k];
         }
 }
 
-/* Keeps the magnitudes of z and of the scaled multiplier u / rho above `least` and above a fraction of each other. */
-static p2pi_entry_size
-with_floors(p2pi_entry_size size, double rho, double least)
-{
-    const double ratio_min = 1e-3;
-    return (p2pi_entry_size){ fmax(size.z, fmax(ratio_min * size.u / rho, least)),
-                              fmax(size.u, rho * fmax(ratio_min * size.z, least)) };
-}
-
-/*
- * Turn the magnitudes into denominators for the residuals. Each becomes the block's largest value or multiplier,
- * capped at 100 times the entry's own because its unit may differ. Either z or u may tend to 0, so each provides a
- * floor for the other, and the first rounds provide a lower floor in case both do.
- */
-static void
-widen(const entry_block *b, p2pi_entry_size *sizes, bool is_early)
-{
-    const double rho = b->scale->rho;
-    p2pi_entry_size all = { 0, 0 };
-    double least;
-
-    for (size_t k = 0; k < b->dim; k++)
-        all = (p2pi_entry_size){ fmax(all.z, sizes[k].z), fmax(all.u, sizes[k].u) };
-    if (is_early)
-        b->scale->early = fmax(b->scale->early, fmax(all.z, all.u / rho));
-    least = 1e-6 * b->scale->early;
-    all = with_floors(all, rho, least);
-    for (size_t k = 0; k < b->dim; k++) {
-        const p2pi_entry_size own = with_floors(sizes[k], rho, least);
-
-        sizes[k] = (p2pi_entry_size){ fmin(all.z, 100 * own.z), fmin(all.u, 100 * own.u) };
-    }
-}
-
-/*
- * Update s->sizes. Returns the magnitude of the cost gradient: the largest price or copy multiplier. The early rounds
- * last until the most distant node has had an effect.
- */
+/* Returns the smallest price or multiplier of the coupled entries, each of which counts as at least negligible. */
 static double
-measure(admm *s, const p2p_context *m)
+least_gradient(const admm *s, const double *v)
 {
-    const bool is_early = m->round <= m->setting->diameter + 2;
-    double gradient = 0;
+    double least = INFINITY;
 
-    memset(s->sizes, 0, m->x.dim * sizeof *s->sizes);
-    p2pi_couplings_measure(s->inner, s->sizes);
-    for (const p2pi_admm_edge *e = s->edges; e < s->edges + s->degree; e++) {
-        p2pi_couplings_measure(e->prices, s->sizes);
-        p2pi_couplings_measure(e->copies, s->sizes + s->shared.offset);
+    for (size_t k = 0; k < s->f->budgets + s->f->shared; k++) {
+        const p2pi_block_scale *scale = k < s->f->budgets ? &s->prices.scale : &s->shared.scale;
+        const double gradient = k < s->f->budgets ? v[k] : entries(s->multipliers)[k];
+
+        least = fmin(least, fmax(fabs(gradient), p2pi_least_multiplier(scale)));
     }
-    widen(&s->prices, s->sizes, is_early);
-    widen(&s->shared, s->sizes + s->shared.offset, is_early);
-    for (size_t k = 0; k < m->x.dim; k++)
-        gradient = fmax(gradient, k < s->shared.offset ? s->sizes[k].z : s->sizes[k].u);
-    return gradient;
+    return isinf(least) ? p2pi_least_multiplier(&s->shared.scale) : least;
 }
 
 /*
  * Solve the local problem for x (m->personal), and derive v. The solver's residual is made relative to the gradient.
+ * An infinite share covers whatever the node uses, so its target is its previous use, and its price tends to 0.
+ *
+ * Solvers may return a huge number when they fail. Its rounding errors would stay in the multipliers for ever, even
+ * across warm starts, so such an answer counts only if the solver repeats it.
+ * Test: test_one_wrong_answer_of_a_solver_is_harmless.
  */
 static p2p_status
 solve(admm *s, p2p_context *m)
@@ -209,23 +191,25 @@ solve(admm *s, p2p_context *m)
     const p2p_local_vt *f = s->f;
     const double *weights = entries(s->weights), *sums = entries(s->sums);
     double *w = entries(s->w), *t = entries(s->t), *x = entries(m->personal), *v = entries(m->x);
-    const double gradient = measure(s, m);
+    const double usual = fmax(p2p_vec_norminf(p2p_view_of(m->personal)), fmax(s->prices.length, s->shared.length));
 
     for (size_t k = 0; k < f->budgets; k++) {
         w[k] = 1 / weights[k];
-        t[k] = f->share[k] - sums[k];
+        t[k] = isinf(f->share[k]) ? x[k] : f->share[k] - sums[k];
     }
     for (size_t k = f->budgets; k < f->budgets + f->shared; k++) {
         w[k] = weights[k];
         t[k] = weights[k] > 0 ? sums[k] / weights[k] : 0;
     }
     P2P_TRY(p2p_local_solve(m->problem, w, t, x, &s->residual));
-    if (s->residual > 0)
-        s->residual /= gradient;
+    if (p2p_vec_norminf(p2p_view_of(m->personal)) > suspect_growth * usual)
+        P2P_TRY(p2p_local_solve(m->problem, w, t, x, &s->residual));
     for (size_t k = 0; k < f->budgets; k++)
-        v[k] = (sums[k] + x[k] - f->share[k]) / weights[k];
+        v[k] = (x[k] - t[k]) / weights[k];
     for (size_t k = f->budgets; k < m->x.dim; k++)
         v[k] = k < f->budgets + f->shared ? x[k] : 0;
+    if (s->residual > 0)
+        s->residual /= least_gradient(s, v);
     return P2P_OK;
 }
 
@@ -308,7 +292,7 @@ hear_block(admm *s, p2p_context *m, const entry_block *b)
 }
 
 /*
- * Returns an edge's residual for the terms that `send` used, or infinity if its ends may have used different ones. A
+ * Returns the residual of an edge's copies for the terms that `send` used, or infinity if its ends may have used different ones. A
  * silent edge that is not joined counts as 0 once it contributes neither budget multipliers nor copies.
  */
 static double
@@ -316,13 +300,16 @@ residual_of(const admm *s, const p2p_context *m, const p2pi_admm_edge *e)
 {
     const double *v = entries(m->x);
     const bool is_heard = e->status->due > m->round;
+    p2pi_block_scale scale = s->shared.scale;
 
     if (!e->status->joined)
         return is_heard || holds_budgets(s, m, e) || may_have_copies(e) ? INFINITY : 0;
     if (!is_heard)
         return INFINITY;
-    return fmax(p2pi_couplings_residual(e->prices, v, s->sizes),
-                p2pi_couplings_residual(e->copies, v + s->shared.offset, s->sizes + s->shared.offset));
+    if (s->own_length > 0)
+        scale.least = negligible_share * p2pi_admm_least_length(s->own_length, s->shared.length);
+    return p2pi_couplings_residual(e->copies, v + s->shared.offset, entries(s->multipliers) + s->shared.offset,
+                                   &scale);
 }
 
 /* Process a neighbour that was heard in this round. `offers` has no data if it sent none. */
@@ -337,26 +324,37 @@ update_edge(admm *s, p2p_context *m, size_t j, p2p_view offers)
     if (offers.data != NULL && p2pi_admm_edge_join(e, offers, s->sends_offers, own, other) != P2P_OK)
         return P2P_EINVAL;
     if (e->status->joined) {
-        p2pi_couplings_update(e->prices, own, other, s->prices.damping);
-        p2pi_couplings_update(e->copies, own + s->shared.offset, other + s->shared.offset, s->shared.damping);
+        p2pi_couplings_update(e->prices, own, other, s->prices.scale.damping);
+        p2pi_couplings_update(e->copies, own + s->shared.offset, other + s->shared.offset, s->shared.scale.damping);
+        p2pi_couplings_adapt(e->prices, &s->prices.scale);
+        p2pi_couplings_adapt(e->copies, &s->shared.scale);
     }
     return P2P_OK;
 }
 
-/* Update the couplings within the node. Their other end is the reported price, clipped at 0 for an inequality. */
+/*
+ * Update the couplings within the node. Their other end is the reported price, clipped at 0 for an inequality. Their u
+ * is 0 while the budget binds, so their penalty would fall without limit if it were not tied to that of the edges.
+ */
 static void
 update_inner(admm *s, const double *v)
 {
-    double *other = s->price;
+    double *other = s->price, sum = 0, joined = 0;
 
     for (size_t k = 0; k < s->f->budgets; k++) {
         const p2pi_coupling *c = &s->inner->at[k];
 
         other[k] = fmax(c->z + c->u / s->inner->rho, k < s->f->equalities ? -INFINITY : 0);
     }
-    s->residual = fmax(s->residual, p2pi_couplings_residual(s->inner, v, s->sizes));
-    s->residual = fmax(s->residual, p2pi_couplings_residual(s->inner, other, s->sizes));
     p2pi_couplings_update(s->inner, v, other, 1);
+    for (const p2pi_admm_edge *e = s->edges; e < s->edges + s->degree; e++)
+        if (e->status->joined) {
+            sum += e->prices->rho;
+            joined++;
+        }
+    p2pi_couplings_adapt(s->inner, &s->prices.scale);
+    if (joined > 0)
+        p2pi_couplings_limit(s->inner, sum / joined, inner_ratio_max);
 }
 
 static p2p_status
@@ -387,6 +385,8 @@ conclude(const void *self, p2p_conclusion *out)
     out->bound = s->residual;
     out->prices = (p2p_view){ s->price, s->f->budgets, P2P_F64 };
     out->warm_start = p2p_view_of(s->state);
+    out->negligible_use = s->prices.scale.least;
+    out->negligible_price = p2pi_least_multiplier(&s->prices.scale);
 }
 
 /* ---- the start */
@@ -411,10 +411,11 @@ open_block(p2p_context *m, entry_block *b, const char *name, size_t offset, size
         return P2P_OK;
     P2P_TRY(p2p_constants(m, NULL, dim, &compressor, &error));
     progress = compressor->traits & P2P_UNBIASED ? 1 / (1 + error) : fmax(1 - error, 1 / (double)dim);
-    b->damping = 4 / round(4 / progress);
-    config.rate = config.gain = b->rate = compressor->traits & P2P_UNBIASED ? b->damping : 1;
+    b->scale.damping = 4 / round(4 / progress);
+    config.rate = config.gain = b->rate = compressor->traits & P2P_UNBIASED ? b->scale.damping : 1;
     P2P_TRY(p2p_agree_max(m, &b->weight.above));
     P2P_TRY(p2p_agree_max(m, &b->weight.below));
+    P2P_TRY(p2p_agree_max(m, &b->length));
     return p2p_open(m, &b->references, &config);
 }
 
@@ -440,7 +441,7 @@ static p2p_status
 make_state(admm *s, p2p_context *m, double **next)
 {
     const p2p_local_vt *f = s->f;
-    const size_t scales = 2 * sizeof(block_scale) / sizeof(double), own = scales + f->dim + f->budgets;
+    const size_t scales = 2, own = scales + f->dim + f->budgets;
     const size_t size = own + p2pi_couplings_size(f->budgets) + s->degree * p2pi_admm_edge_size(f);
 
     P2P_TRY(p2p_vector(m, "state", P2P_OWN, size, &s->state));
@@ -451,8 +452,8 @@ make_state(admm *s, p2p_context *m, double **next)
                         f->warm_start_count, size, m->setting->rank);
     if (f->warm_start != NULL)
         memcpy(s->state.data, f->warm_start, size * sizeof(double));
-    s->prices.scale = s->state.data;
-    s->shared.scale = s->prices.scale + 1;
+    s->prices.initial_rho = entries(s->state);
+    s->shared.initial_rho = entries(s->state) + 1;
     m->personal = (p2p_vec){ entries(s->state) + scales, f->dim, P2P_F64 };
     s->price = entries(m->personal) + f->dim;
     *next = entries(s->state) + own;
@@ -485,13 +486,13 @@ make_edges(admm *s, p2p_context *m)
 static p2p_status
 make_vectors(admm *s, p2p_context *m)
 {
-    if ((s->sizes = p2p_alloc(m, m->x.dim * sizeof *s->sizes)) == NULL ||
-        (s->search = p2p_alloc(m, P2PI_ADMM_SEARCH_WORK * s->f->dim * sizeof *s->search)) == NULL)
+    if ((s->search = p2p_alloc(m, P2PI_ADMM_SEARCH_WORK * s->f->dim * sizeof *s->search)) == NULL)
         return P2P_ENOMEM;
     P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, s->f->dim, &s->w));
     P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, s->f->dim, &s->t));
     P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, 0, &s->weights));
     P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, 0, &s->sums));
+    P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, 0, &s->multipliers));
     return p2p_vector(m, NULL, P2P_SCRATCH, (s->degree + 1) * m->x.dim, &s->heard);
 }
 
@@ -509,24 +510,32 @@ start(void *self, p2p_context *m)
     s->residual = INFINITY;
     P2P_TRY(open_block(m, &s->prices, "prices", 0, f->budgets));
     P2P_TRY(open_block(m, &s->shared, "shared entries", f->budgets, f->width));
+    s->prices.scale.are_prices = true;
     P2P_TRY(open_joining(s, m));
     P2P_TRY(make_edges(s, m));
     return make_vectors(s, m);
 }
 
-/* Propose initial penalties for the start-up agreement, from the warm start if there is one, or else by search. */
+/*
+ * Propose initial penalties for the start-up agreement, from the warm start if there is one, or else by search. The
+ * lengths are always measured afresh, because the data may have changed.
+ */
 static void
 initial(void *self, p2p_context *m)
 {
     admm *s = self;
+    const p2p_local_vt *f = s->f;
 
-    if (s->prices.scale->rho > 0 && s->shared.scale->rho > 0) {
-        s->prices.weight = p2pi_admm_known_weight(p2pi_admm_price_penalty(s->prices.scale->rho));
-        s->shared.weight = p2pi_admm_known_weight(s->shared.scale->rho);
+    if (*s->prices.initial_rho > 0 && *s->shared.initial_rho > 0) {
+        s->prices.weight = p2pi_admm_known_weight(p2pi_admm_price_penalty(*s->prices.initial_rho));
+        s->shared.weight = p2pi_admm_known_weight(*s->shared.initial_rho);
     } else if (p2p_is_auto(s->penalty)) {
-        s->prices.weight = p2pi_admm_find_weight(m->problem, 0, s->f->budgets, s->search);
-        s->shared.weight = p2pi_admm_find_weight(m->problem, s->f->budgets, s->f->shared, s->search);
+        s->prices.weight = p2pi_admm_find_weight(m->problem, 0, f->budgets, s->search);
+        s->shared.weight = p2pi_admm_find_weight(m->problem, f->budgets, f->shared, s->search);
     }
+    s->prices.length = p2pi_admm_find_length(m->problem, 0, f->budgets, weight_of(s, &s->prices), s->search);
+    s->shared.length = p2pi_admm_find_length(m->problem, f->budgets, f->shared, weight_of(s, &s->shared), s->search);
+    s->own_length = s->shared.length;
 }
 
 static const p2p_stage stages[] = { { .send = send, .receive = receive } };

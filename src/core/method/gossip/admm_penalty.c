@@ -114,6 +114,22 @@ find_from_afar(weight_search *s, double target)
     return weight_of(find_peak(s), kind);
 }
 
+static weight_search
+begin_search(p2p_problem *problem, size_t first, size_t count, double *work)
+{
+    const p2p_local_vt *f = p2p_local_table(problem);
+
+    memset(work, 0, P2PI_ADMM_SEARCH_WORK * f->dim * sizeof *work);
+    return (weight_search){ .problem = problem,
+                            .f = f,
+                            .first = first,
+                            .count = count,
+                            .w = work,
+                            .t = work + f->dim,
+                            .x = work + 2 * f->dim,
+                            .last = work + 3 * f->dim };
+}
+
 /*
  * The usual target is the node's budget share, or 0. It gives no result if that is already the node's optimum, as for
  * an idle generator, so distant targets are tried next.
@@ -121,22 +137,13 @@ find_from_afar(weight_search *s, double target)
 p2pi_admm_weight
 p2pi_admm_find_weight(p2p_problem *problem, size_t first, size_t count, double *work)
 {
-    const p2p_local_vt *f = p2p_local_table(problem);
-    weight_search s = { .problem = problem,
-                        .f = f,
-                        .first = first,
-                        .count = count,
-                        .w = work,
-                        .t = work + f->dim,
-                        .x = work + 2 * f->dim,
-                        .last = work + 3 * f->dim };
+    weight_search s = begin_search(problem, first, count, work);
     p2pi_admm_weight found = { 0, 0 };
 
     if (count == 0)
         return found;
-    memset(work, 0, P2PI_ADMM_SEARCH_WORK * f->dim * sizeof *work);
-    for (size_t k = 0; k < f->budgets; k++)
-        s.t[k] = f->share[k];
+    for (size_t k = 0; k < s.f->budgets; k++)
+        s.t[k] = isinf(s.f->share[k]) ? 0 : s.f->share[k];
     found = weight_of(find_peak(&s), USUAL_TARGET);
     for (int sign = 1; sign >= -1 && found.above == 0; sign -= 2)
         found = find_from_afar(&s, sign * distant);
@@ -154,6 +161,52 @@ double
 p2pi_admm_agreed_weight(const p2pi_admm_weight *maxima)
 {
     return pow(10, (maxima->above - maxima->below) / 2);
+}
+
+/* ---- the length */
+
+/* A magnitude below this fraction of another may be a zero with the errors of the solver. Chosen empirically. */
+static const double zero_share = 1e-9;
+
+/*
+ * Returns the smaller of two lengths, of which 0 means none. If they are extremely far apart, either the small one is
+ * noise or the large one is an outlier. Neither can then be used, and the result is at most 1.
+ */
+double
+p2pi_admm_least_length(double a, double b)
+{
+    const double small = fmin(a, b), large = fmax(a, b);
+
+    if (small == 0)
+        return large;
+    return small >= zero_share * large ? small : fmin(large, 1);
+}
+
+/*
+ * A relative residual means nothing for an entry that tends to 0, so the convergence test needs a magnitude that
+ * counts as negligible. It comes from the solution for the target 0, which depends on no iterate. Taking the minimum
+ * over the entries, the shares and two calls means that a huge number cannot loosen the test, whether it is in the
+ * data or a wrong answer of the solver.
+ */
+double
+p2pi_admm_find_length(p2p_problem *problem, size_t first, size_t count, double w, double *work)
+{
+    double largest = INFINITY, length = INFINITY, share = INFINITY;
+
+    for (size_t k = first; k < first + count && k < p2p_local_table(problem)->budgets; k++)
+        if (p2p_local_table(problem)->share[k] != 0)
+            share = fmin(share, fabs(p2p_local_table(problem)->share[k]));
+    for (int call = 0; call < 2 && count > 0; call++) {
+        weight_search s = begin_search(problem, first, count, work);
+
+        move_to(&s, w);
+        largest = fmin(largest, p2p_vec_norminf(block_of(&s, s.last)));
+        for (size_t k = first; k < first + count; k++)
+            length = fmin(length, p2pi_admm_least_length(fabs(s.last[k]), largest));
+    }
+    if (count == 0 || largest == 0)
+        return 0;
+    return isinf(share) ? length : fmin(share, p2pi_admm_least_length(length, share));
 }
 
 double

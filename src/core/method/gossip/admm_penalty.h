@@ -23,6 +23,10 @@ p2pi_admm_weight p2pi_admm_known_weight(double w);
 /** Returns 1 if no node has a result, because the costs then have no scale. */
 double p2pi_admm_agreed_weight(const p2pi_admm_weight *maxima);
 
+/** Returns the smallest usual magnitude of these entries of x, or 0 if there is none. w is the solver's weight. */
+double p2pi_admm_find_length(p2p_problem *problem, size_t first, size_t count, double w, double *work);
+double p2pi_admm_least_length(double a, double b);
+
 /** Converts a weight to a price penalty, or back. w is 1 / (sum of penalties), and a price has about three. */
 double p2pi_admm_price_penalty(double w);
 

@@ -7,6 +7,7 @@
  */
 #include "core/method/gossip/couplings.h"
 
+#include <float.h>
 #include <math.h>
 
 static size_t
@@ -70,35 +71,65 @@ p2pi_couplings_add_multipliers(const p2pi_couplings *self, double *sums)
             sums[(size_t)c->own] -= c->u;
 }
 
-void
-p2pi_couplings_measure(const p2pi_couplings *self, p2pi_entry_size *sizes)
+double
+p2pi_least_multiplier(const p2pi_block_scale *scale)
 {
-    for (const p2pi_coupling *c = self->at; c < self->at + places(self); c++)
-        if (c->used) {
-            p2pi_entry_size *size = &sizes[(size_t)c->own];
-
-            *size = (p2pi_entry_size){ fmax(size->z, fabs(c->z)), fmax(size->u, fabs(c->u)) };
-        }
+    return scale->are_prices ? scale->least / scale->rho : scale->least * scale->rho;
 }
 
-/* The primal residual is distance / size.z, and the dual one is rho distance / size.u. */
+/*
+ * The primal residual is the distance from z, and the dual one is rho times that distance. A single u is no measure
+ * of the multiplier, because a huge number can circulate for ever on a cycle of copies.
+ */
 double
-p2pi_couplings_residual(const p2pi_couplings *self, const double *own, const p2pi_entry_size *sizes)
+p2pi_couplings_residual(const p2pi_couplings *self, const double *own, const double *multipliers,
+                        const p2pi_block_scale *scale)
 {
     double largest = 0;
 
     for (const p2pi_coupling *c = self->at; c < self->at + places(self); c++)
         if (c->used) {
-            const double distance = fabs(own[(size_t)c->own] - c->z);
-            const p2pi_entry_size size = sizes[(size_t)c->own];
+            const size_t k = (size_t)c->own;
+            const double value = fmax(fabs(c->z), scale->least);
+            const double multiplier = fmax(fabs(multipliers[k]), p2pi_least_multiplier(scale));
 
-            if (distance > 0)
-                largest = fmax(largest, distance / fmin(size.z, size.u / self->rho));
+            largest = fmax(largest, fabs(own[k] - c->z) / fmin(value, multiplier / self->rho));
         }
     return largest;
 }
 
+/* The consensus value z moves towards the mean of the two ends, and the multiplier u accumulates their difference. */
+void
+p2pi_couplings_update(p2pi_couplings *self, const double *own, const double *other, double damping)
+{
+    const double over_relaxation = 1.5;
+    const double relaxation = over_relaxation * damping;
+
+    for (p2pi_coupling *c = self->at; c < self->at + places(self); c++)
+        if (c->used) {
+            const double a = own[(size_t)c->own], b = other[(size_t)c->other];
+
+            c->z += relaxation * ((a + b) / 2 - c->z);
+            c->u += relaxation * self->rho * (a - b) / 2;
+        }
+}
+
 /* ---- the penalty */
+
+/*
+ * The constants were chosen empirically. rho adapts at the ages 5, 10, 15, 20, 26, 33, ..., and from then on at least
+ * every INTERVAL_MAX updates, because the data of a continuous run may change at any time.
+ */
+enum { INTERVAL_MIN = 5, INTERVAL_MAX = 250 };
+static const double interval_share = 0.3;
+/*
+ * Limits on the factor of one adaptation, and on the ratio to the initial penalty. The latter keeps the multipliers
+ * from growing exponentially while the problem is infeasible.
+ * Test: test_a_budget_that_needs_an_absent_node_gives_only_a_warning.
+ */
+static const double factor_max = 4, ratio_max = 1e4;
+/* Relative changes of z that may be mere errors of the local solver. */
+static const double noise_share = 1e-8;
 
 static void
 remember(p2pi_couplings *self)
@@ -120,53 +151,67 @@ void
 p2pi_couplings_restart(p2pi_couplings *self)
 {
     self->age = 0;
+    self->due = INTERVAL_MIN;
     remember(self);
 }
 
-/* rho adapts at ages 5, 10, 15, 20, 26, 33, ... up to about 1000. Convergence requires that it eventually stops. */
+/*
+ * Returns true if the constraint binds. The multiplier of a slack one is 0, except that a change of the data briefly
+ * disturbs a price, so a price that has just appeared or is about to vanish does not count.
+ */
 static bool
-is_due(double age)
+is_active(const p2pi_coupling *c, const p2pi_block_scale *scale)
 {
-    double due = 5;
+    if (!scale->are_prices)
+        return fabs(c->u) > p2pi_least_multiplier(scale);
+    return fabs(c->z) > fmax(p2pi_least_multiplier(scale), fabs(c->z - c->z_before));
+}
 
-    while (due < age && due < 1000)
-        due = fmax(due + 5, floor(13 * due / 10));
-    return due == age;
+static double
+between(double value, double a, double b)
+{
+    return fmin(fmax(value, fmin(a, b)), fmax(a, b));
+}
+
+void
+p2pi_couplings_limit(p2pi_couplings *self, double rho, double ratio)
+{
+    self->rho = between(self->rho, rho / ratio, rho * ratio);
 }
 
 /*
- * rho moves half of the way to |du| / |dz| on a logarithmic scale, like the primal weight of PDLP. It changes by a
- * factor of at most 4, and `noise` keeps it steady once both differences are mere rounding errors.
+ * The primal weight update of PDLP (Applegate et al., NeurIPS 2021, arXiv:2106.04756, algorithm 3): rho moves half of
+ * the way to |du| / |dz| on a logarithmic scale, and stays put if both changes are mere noise.
+ *
+ * The multiplier of a slack constraint always returns to 0, so the rule would push rho the same way for ever. Unless
+ * some constraint binds, rho may therefore only approach its initial value. If the rule asks for more than the largest
+ * factor, the problem has changed, and the schedule starts again.
+ * Tests: test_the_penalty_stays_put_while_a_budget_is_slack, test_the_penalty_adapts_late_in_a_continuous_run.
  */
-static void
-adapt(p2pi_couplings *self)
+void
+p2pi_couplings_adapt(p2pi_couplings *self, const p2pi_block_scale *scale)
 {
-    double du = 0, dz = 0, z = 0, noise;
+    double du = 0, dz = 0, z = 0;
+    bool has_active = false;
 
+    if (++self->age < self->due)
+        return;
     for (const p2pi_coupling *c = self->at; c < self->at + places(self); c++) {
+        has_active |= c->used && is_active(c, scale);
         du += (c->u - c->u_before) * (c->u - c->u_before);
         dz += (c->z - c->z_before) * (c->z - c->z_before);
         z += c->z * c->z;
     }
-    noise = 1e-12 * sqrt(z) + 1e-300;
-    self->rho *= fmin(4, fmax(0.25, sqrt((sqrt(du) / self->rho + noise) / (sqrt(dz) + noise))));
+    /* A large rho makes all changes small. It must still be able to fall, but not rise until rounding errors rule. */
+    const double primal = sqrt(du) / self->rho, dual = sqrt(dz);
+    const double noise = noise_share * sqrt(z) * (primal < dual ? fmin(1, scale->rho / self->rho) : 1) + DBL_MIN;
+    const double wanted = sqrt((primal + noise) / (dual + noise));
+    const double factor = between(wanted, 1 / factor_max, factor_max);
+
+    self->rho = has_active ? factor * self->rho : between(factor * self->rho, self->rho, scale->rho);
+    p2pi_couplings_limit(self, scale->rho, ratio_max);
+    if (factor != wanted)
+        self->age = 0;
+    self->due = self->age + between(floor(interval_share * self->age), INTERVAL_MIN, INTERVAL_MAX);
     remember(self);
-}
-
-/* The consensus value z moves towards the mean of the two ends, and the multiplier u accumulates their difference. */
-void
-p2pi_couplings_update(p2pi_couplings *self, const double *own, const double *other, double damping)
-{
-    const double over_relaxation = 1.5;
-    const double relaxation = over_relaxation * damping;
-
-    for (p2pi_coupling *c = self->at; c < self->at + places(self); c++)
-        if (c->used) {
-            const double a = own[(size_t)c->own], b = other[(size_t)c->other];
-
-            c->z += relaxation * ((a + b) / 2 - c->z);
-            c->u += relaxation * self->rho * (a - b) / 2;
-        }
-    if (is_due(++self->age))
-        adapt(self);
 }

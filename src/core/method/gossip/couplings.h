@@ -15,7 +15,7 @@ typedef struct {
     double used;       /* 0: the slot is empty */
     double own, other; /* indices of the entries at the two ends */
     double z, u;
-    double z_before, u_before; /* at the last change of rho */
+    double z_before, u_before; /* at the last adaptation of rho */
 } p2pi_coupling;
 
 /** The couplings of two ends, in the same order at both. They share a penalty. */
@@ -23,13 +23,17 @@ typedef struct {
     double count; /* number of slots */
     double rho;   /* 0: not yet chosen */
     double age;   /* updates since p2pi_couplings_restart */
+    double due;   /* age of the next adaptation of rho */
     p2pi_coupling at[];
 } p2pi_couplings;
 
-/** The magnitudes of an entry's values and multipliers. */
+/** The scale of a block of entries, on which all nodes have agreed. */
 typedef struct {
-    double z, u;
-} p2pi_entry_size;
+    double rho;      /* the initial penalty, which converts between the units of z and u */
+    double least;    /* a local x below this magnitude is negligible */
+    double damping;  /* of the updates; 1: the full step */
+    bool are_prices; /* z is a multiplier of the application's problem, and u has the units of x. Else vice versa */
+} p2pi_block_scale;
 
 /** Returns the number of doubles needed for `count` slots. */
 size_t p2pi_couplings_size(size_t count);
@@ -42,12 +46,20 @@ bool p2pi_couplings_are_empty(const p2pi_couplings *self);
 void p2pi_couplings_add(const p2pi_couplings *self, double *weights, double *sums);
 /** Add only the multipliers: sums[own] -= u. */
 void p2pi_couplings_add_multipliers(const p2pi_couplings *self, double *sums);
-/** Raise sizes[own].z to |z|, and sizes[own].u to |u|. */
-void p2pi_couplings_measure(const p2pi_couplings *self, p2pi_entry_size *sizes);
-/** Returns the largest primal or dual residual of the entries of this end, relative to their sizes. */
-double p2pi_couplings_residual(const p2pi_couplings *self, const double *own, const p2pi_entry_size *sizes);
-/** Update z and u from the entries of both ends, and rho if that is due. damping: 1 for the full step. */
+/**
+ * For copies: returns the largest primal or dual residual of the entries `own` of this end, each relative to its own
+ * value or to its multiplier, the sum of its u.
+ */
+double p2pi_couplings_residual(const p2pi_couplings *self, const double *own, const double *multipliers,
+                               const p2pi_block_scale *scale);
+/** Update z and u from the entries of both ends. */
 void p2pi_couplings_update(p2pi_couplings *self, const double *own, const double *other, double damping);
+/** Call after each update, to adapt rho if that is due. */
+void p2pi_couplings_adapt(p2pi_couplings *self, const p2pi_block_scale *scale);
+/** Returns the magnitude below which a price, or the multiplier of a copy, is negligible. */
+double p2pi_least_multiplier(const p2pi_block_scale *scale);
+/** Keep the penalty within this ratio of `rho`. */
+void p2pi_couplings_limit(p2pi_couplings *self, double rho, double ratio);
 /** Set rho unless it already has a value. */
 void p2pi_couplings_begin(p2pi_couplings *self, double rho);
 /** Restart the schedule on which rho is adapted. */

@@ -8,10 +8,12 @@
 #include "core/node/checks/common/check_message.h"
 #include "core/node/checks/common/checker.h"
 
+#include <p2popt/method.h>
+
 typedef struct {
-    p2p_view x;      /* the iterate */
-    p2p_view own;    /* the per-node variables of a coupled problem */
-    double residual; /* their residual */
+    p2p_view x;            /* the iterate */
+    p2p_view own;          /* the per-node variables of a coupled problem */
+    p2p_conclusion of_own; /* their residual and prices */
 } p2pi_round_outcome;
 
 typedef struct {

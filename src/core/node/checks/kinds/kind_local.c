@@ -7,6 +7,7 @@
 #include "core/problem/local_evidence.h"
 
 #include <math.h>
+#include <p2popt/unstable/method_details.h>
 
 /*
  * Track the largest residual since the copy. It reveals an edge that is restored during the check and joins two
@@ -17,7 +18,7 @@ static void
 note_round(p2pi_checker *self, const p2pi_round_outcome *round)
 {
     p2pi_check_watch_iterate(self, round);
-    self->local.residual = fmax(self->local.residual, round->residual);
+    self->local.residual = fmax(self->local.residual, round->of_own.bound);
 }
 
 static void
@@ -25,7 +26,13 @@ copy_iterate(p2pi_checker *self, const p2pi_round_outcome *round)
 {
     p2p_vec_copy(self->sum, round->x);
     p2p_vec_copy(self->local.x, round->own);
-    self->local.residual = round->residual;
+    self->local.residual = round->of_own.bound;
+    self->local.negligible_use = round->of_own.negligible_use;
+    self->local.negligible_price = round->of_own.negligible_price;
+    if (round->of_own.prices.dim == self->local.prices.dim && self->local.prices.dim > 0)
+        p2p_vec_copy(self->local.prices, round->of_own.prices);
+    p2pi_budget_sums_set(self->local.budgets, p2p_local_table(self->problem), round->own.data, round->x.data,
+                         self->local.prices.data);
     /*
      * The copy has overwritten the solution of the previous check, so this node no longer holds that result's point.
      */

@@ -1,11 +1,12 @@
 /*
  * Stopping criterion for coupled problems. There is no common x whose gradient could be tested, so the measure is the
- * norm of all nodes' residuals (core/problem/local_evidence.h).
+ * norm of the residuals of all nodes and of the budgets (core/problem/local_evidence.h).
  */
 #include "core/node/checks/stopping/criteria.h"
 #include "core/problem/local_evidence.h"
 
 #include <math.h>
+#include <p2popt/unstable/method_details.h>
 
 /*
  * Infeasible budgets end the run with an error. If nodes are absent, their shares may restore feasibility when they
@@ -26,10 +27,19 @@ check_budgets(p2pi_checker *self)
     return P2P_OK;
 }
 
+static double
+residual_of_budgets(const p2pi_checker *self)
+{
+    if (self->local.negligible_use == 0)
+        return 0;
+    return p2pi_budget_sums_residual(self->local.budgets, p2p_local_table(self->problem), self->local.negligible_use,
+                                     self->local.negligible_price);
+}
+
 p2p_status
 p2pi_assess_local(p2pi_checker *self, p2pi_assessment *a)
 {
-    const p2pi_bound b = p2pi_local_bound(&self->s->evidence);
+    const p2pi_bound b = p2pi_local_bound(&self->s->evidence, residual_of_budgets(self));
 
     a->measure_value = b.error;
     a->goal = p2pi_check_tolerance_or(self, b.goal);

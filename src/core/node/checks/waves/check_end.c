@@ -338,6 +338,7 @@ p2pi_checker_verdict(const p2pi_checker *self)
     v.bound = self->s->bound;
     v.nodes = (size_t)self->s->nodes;
     v.point = p2p_view_of(p2pi_check_is_local(self) ? self->local.x : self->point);
+    v.prices = p2p_view_of(self->local.prices);
     v.found = self->s->found;
     v.has_ray = self->s->has_ray;
     v.is_mu_refuted = self->s->is_mu_refuted != 0;

@@ -1,0 +1,34 @@
+/*
+ * Tests the optimality (KKT) conditions of the budgets of a coupled problem on sums over all nodes. Each node's x is
+ * optimal for its own estimate of the prices, so the plan is optimal if, for each budget,
+ *
+ *     the total use does not exceed the shares, or equals them    (primal feasibility)
+ *     all estimates agree, and are not negative for an inequality (dual feasibility)
+ *     the price of an inequality is 0 unless it is used up        (complementary slackness)
+ *
+ * Each budget is compared with its own current use and price, so that neither another budget nor an earlier round can
+ * loosen its test. Source: Boyd, Vandenberghe, Convex Optimization, 2004, 5.5.3.
+ */
+#ifndef P2PI_BUDGET_SUMS_H
+#define P2PI_BUDGET_SUMS_H
+
+#include <p2popt/local.h>
+#include <stdbool.h>
+
+/** One budget at some nodes. */
+typedef struct {
+    double excess;    /* sum of x - share, which is minus infinity if the budget is infinite */
+    double use;       /* sum of |x| */
+    double low, high; /* range of the estimated and the reported prices */
+} p2pi_budget_sums;
+
+/** Set the f->budgets terms of one node from its x, the prices for which that is optimal, and those that it reports. */
+void p2pi_budget_sums_set(p2pi_budget_sums *self, const p2p_local_vt *f, const double *x, const double *estimates,
+                          const double *prices);
+/** Add `count` received sums, which may be unaligned. A NaN among them fails the test. */
+void p2pi_budget_sums_add(p2pi_budget_sums *self, size_t count, const void *other);
+/** Returns the largest relative violation. A use or a price counts as at least the given negligible magnitude. */
+double p2pi_budget_sums_residual(const p2pi_budget_sums *self, const p2p_local_vt *f, double least_use,
+                                 double least_price);
+
+#endif
