@@ -88,6 +88,22 @@ is_unprotected(const p2pi_differences *self, uint32_t column)
     return false;
 }
 
+/* The entries of this kind for one column are adjacent, and share one warning. */
+static void
+list_changed_sites(const p2pi_difference *first, const p2pi_difference *end, size_t sites, char text[P2PI_NOTICE_MAX])
+{
+    size_t count = 0;
+
+    while (first + count < end && first[count].column == first->column)
+        count++;
+    p2pi_text_append(text, P2PI_NOTICE_MAX, "the values have changed markedly since the first start, at %s",
+                     count == sites ? "all sites" : "");
+    for (size_t k = 0; count < sites && k < count && k < LISTED; k++)
+        p2pi_text_append(text, P2PI_NOTICE_MAX, "%snode %u", k > 0 ? ", " : "", (unsigned)first[k].rank);
+    p2pi_text_append(text, P2PI_NOTICE_MAX, "%s: if that is unexpected, check the units and the codes",
+                     count < sites && count > LISTED ? " and others" : "");
+}
+
 /* Writes the warning for entry i. Returns false if another entry for the same column makes it redundant. */
 bool
 p2pi_differences_explain(const p2pi_differences *self, size_t i, const p2p_schema *schema, char text[P2PI_NOTICE_MAX])
@@ -121,12 +137,24 @@ p2pi_differences_explain(const p2pi_differences *self, size_t i, const p2p_schem
             (unsigned)d->rank);
         return true;
     }
+    if (d->kind == P2PI_DIFFERS_RETURN) {
+        p2pi_text_append(text, P2PI_NOTICE_MAX,
+                         "node %u has returned with other data during the run: check that it reads the right file",
+                         (unsigned)d->rank);
+        return true;
+    }
+    if (d->kind == P2PI_DIFFERS_PAST && i > 0 && d[-1].column == d->column && d[-1].kind == d->kind)
+        return false;
     if (column->name != NULL)
         p2pi_text_append(text, P2PI_NOTICE_MAX, "column \"%.64s\": ", column->name);
     else if (d->column > 0)
         p2pi_text_append(text, P2PI_NOTICE_MAX, "feature %u: ", (unsigned)d->column);
     else
         p2pi_text_append(text, P2PI_NOTICE_MAX, "the label: ");
+    if (d->kind == P2PI_DIFFERS_PAST) {
+        list_changed_sites(d, self->of + self->count, schema->site_count, text);
+        return true;
+    }
     if (d->kind != P2PI_DIFFERS_GROUPS)
         p2pi_text_append(text, P2PI_NOTICE_MAX, "node %u ", (unsigned)d->rank);
     p2pi_text_append(text, P2PI_NOTICE_MAX, "%s", findings[d->kind]);

@@ -330,6 +330,7 @@ scan_file(p2pi_scan **out, const char *path, const char *site, const p2p_schema 
     if (st == P2P_OK && owner != NULL) {
         p2pi_origin_name_site(&self->origin, owner->name);
         self->origin.input.columns = owner->columns;
+        self->origin.input.may_grow = owner->may_grow;
     }
     if (st == P2P_OK)
         st = p2pi_scan_check(&self->origin, site);

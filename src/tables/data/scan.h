@@ -44,6 +44,7 @@ typedef struct {
     const char *name;                                 /* of the site */
     const char *columns;                              /* the site's `columns` setting (borrowed), or NULL */
     char culprit[sizeof((p2pi_guesses *)0)->culprit]; /* is set after an error, as in p2pi_guesses */
+    bool may_grow;                                    /* as in p2pi_input */
 } p2pi_table_owner;
 
 /** Like p2pi_scan_new, for a site's local file. */

@@ -20,7 +20,7 @@
 p2p_status p2pi_site_compare(p2pi_differences *out, const p2pi_profile *site, uint32_t rank, const p2pi_profile *sum,
                              bool contained);
 
-/** Returns a checksum by which two sites that read the same table are recognised, or 0 if the data are no table. */
+/** Returns a checksum that recognises a table, at another site or after a restart, or 0 if the data are no table. */
 uint32_t p2pi_site_digest(const p2pi_profile *site);
 
 #endif

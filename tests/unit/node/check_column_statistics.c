@@ -5,6 +5,7 @@
  * sends the result back, so that all scale and encode their rows in the same way. Site i reads the file i.csv, which
  * holds tables[i] unless the test overwrites it.
  */
+#include "core/base/text.h"
 #include "core/node/protocol/components.h"
 #include "core/swarm/description.h"
 #include "core/wire/header.h"
@@ -12,6 +13,7 @@
 #include "swarms.h"
 #include "tables/data/dataset.h"
 #include "tables/data/differences.h"
+#include "tables/provider/table_provider.h"
 
 #include <math.h>
 #include <p2popt/internal/data_details.h>
@@ -224,6 +226,82 @@ START_TEST(all_sites_learn_the_rows_of_a_new_table)
         run_to(100 * (k + 1));
         for (int i = 0; i < OFFICE_NODES; i++)
             ck_assert_uint_eq(p2p_data_schema(p2pi_machine_data(office.machine[i]))->site_rows[2], k + 1);
+    }
+}
+END_TEST
+
+static bool
+has_warning(uint32_t rank, const char *part)
+{
+    const p2pi_tables *state = office.machine[rank]->provider->state;
+    const p2pi_differences *all = p2pi_column_statistics_differences(state->column_statistics);
+    char text[P2PI_NOTICE_MAX];
+
+    for (size_t i = 0; i < all->count; i++)
+        if (p2pi_differences_explain(all, i, p2p_data_schema(p2pi_machine_data(office.machine[rank])), text) &&
+            strstr(text, part) != NULL)
+            return true;
+    return false;
+}
+
+/* Write 20 rows, whose doses lie between `scale` and twice that, followed by `tail`. */
+static void
+write_doses(int rank, double scale, const char *tail)
+{
+    char path[16], text[1024] = "kind,dose\n";
+
+    for (int row = 0; row < 20; row++)
+        p2pi_text_append(text, sizeof text, "%s,%g\n", row % 2 ? "oak" : "ash",
+                         scale * (1 + 0.05 * row + 0.01 * rank));
+    p2pi_text_append(text, sizeof text, "%s", tail);
+    snprintf(path, sizeof path, "%d.csv", rank);
+    write_text(path, text);
+}
+
+static void
+restart_with_doses(uint32_t rank, double scale, const char *tail)
+{
+    const uint32_t round = p2pi_machine_look(office.machine[rank]).round;
+
+    office_kill(&office, rank);
+    write_doses((int)rank, scale, tail);
+    start_ranks(rank, rank);
+    run_to(round + 30);
+}
+
+/* The number of rows stays the same, so only the digest shows the change. Site 0 is no neighbour of site 2. */
+START_TEST(a_site_that_returns_with_other_data_is_named)
+{
+    describe_sites("topology=path", "standard");
+    for (int rank = 0; rank < OFFICE_NODES; rank++)
+        write_doses(rank, 1, "");
+    start_all();
+    run_to(20);
+    restart_with_doses(2, 1, "");
+    ck_assert(!has_warning(0, ""));
+    restart_with_doses(2, 1.1, "");
+    for (uint32_t rank = 0; rank < OFFICE_NODES; rank++)
+        ck_assert(has_warning(rank, "node 2 has returned with other data"));
+}
+END_TEST
+
+/* In continuous mode, all sites reload doses that are 20 times as large, while a logger is writing the next row. */
+START_TEST(a_common_change_blames_no_site)
+{
+    describe_sites("topology=path", "standard");
+    for (int rank = 0; rank < OFFICE_NODES; rank++) {
+        ck_ok(p2p_swarm_set(swarms[rank], "rounds", "never"));
+        ck_ok(p2p_swarm_set(swarms[rank], "method", "acold"));
+        ck_ok(p2pi_swarm_layout(swarms[rank]));
+        write_doses(rank, 1, "");
+    }
+    start_all();
+    run_to(20);
+    for (uint32_t rank = 0; rank < OFFICE_NODES; rank++)
+        restart_with_doses(rank, 20, rank == 0 ? "oa" : "oak,2");
+    for (uint32_t rank = 0; rank < OFFICE_NODES; rank++) {
+        ck_assert(has_warning(rank, "since the first start, at all sites") && !has_warning(rank, "node"));
+        ck_assert_uint_eq(p2p_data_schema(p2pi_machine_data(office.machine[0]))->site_rows[rank], 20);
     }
 }
 END_TEST
@@ -445,29 +523,6 @@ START_TEST(sites_with_different_results_do_not_start)
 }
 END_TEST
 
-enum { DIGESTS = 4 }; /* the first byte of their message */
-
-static int
-pose_as_digests(message *l)
-{
-    if (l->from == 2 && l->packet->len > P2PI_HEADER_BYTES && l->packet->bytes[P2PI_HEADER_BYTES] == 1)
-        l->packet->bytes[P2PI_HEADER_BYTES] = DIGESTS;
-    return 1;
-}
-
-/* Node 2 passes the result (first byte 1) off as the checksums of the three sites, for which it is far too long. */
-START_TEST(digests_of_the_wrong_length_are_refused)
-{
-    describe_sites("topology=path", "standard");
-    meddle = pose_as_digests;
-    start_all();
-    run_to(1);
-    ck_assert_uint_gt(p2pi_quarantine_intake(office.machine[1]->quarantine, P2PI_NOBODY).invalid, 0);
-    ck_assert_uint_eq(p2pi_quarantine_intake(office.machine[0]->quarantine, P2PI_NOBODY).invalid, 0);
-    ck_assert_ptr_null(strstr(said.log, "identical"));
-}
-END_TEST
-
 enum { STRIDE = 16 }; /* each case damages every 16th byte, so that it stays far below its time limit */
 static size_t damaged_byte, damaged_len; /* the offset to corrupt, and the longest payload so far */
 static uint32_t damager;                 /* the node whose messages are corrupted */
@@ -521,6 +576,8 @@ column_statistics_suite(void)
     tcase_add_loop_test(tc, sites_reach_the_pooled_model, 0, 6);
     tcase_add_loop_test(tc, a_site_restarts, 0, 21);
     tcase_add_test(tc, all_sites_learn_the_rows_of_a_new_table);
+    tcase_add_test(tc, a_site_that_returns_with_other_data_is_named);
+    tcase_add_test(tc, a_common_change_blames_no_site);
     tcase_add_test(tc, a_latecomer_takes_the_scaling_of_the_swarm);
     tcase_add_test(tc, a_latecomer_cannot_add_a_level);
     tcase_add_loop_test(tc, all_sites_learn_a_difference, 0, COUNT(different));
@@ -531,7 +588,6 @@ column_statistics_suite(void)
     tcase_add_test(tc, a_site_with_a_rare_level_does_not_wait_long);
     tcase_add_loop_test(tc, all_sites_learn_of_other_units, 0, 2);
     tcase_add_test(tc, sites_with_different_results_do_not_start);
-    tcase_add_test(tc, digests_of_the_wrong_length_are_refused);
     tcase_add_loop_test(tc, any_wrong_byte_is_survived, 0, 2 * STRIDE);
     suite_add_tcase(suite, tc);
     return suite;

@@ -51,6 +51,7 @@ typedef struct {
     char file[P2PI_PATH_MAX]; /* for open: the path, or the copy of a pipe */
     p2pi_table_param param;
     const char *columns; /* the `columns` setting (see p2popt-swarm(5)), or NULL */
+    bool may_grow;       /* a logger may be writing the file, so a last line without a line end is ignored */
 } p2pi_input;
 
 /** One row of a tabular file. Cell k is texts[k], or numbers[k] if texts[k] is NULL. */

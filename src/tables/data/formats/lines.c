@@ -22,6 +22,7 @@ typedef struct {
     const char *path;
     p2pi_visit_line *visit;
     void *user;
+    bool may_grow;        /* as in p2pi_input */
     unsigned part, parts; /* this file, from 0, and all files of the data set */
     double bytes;         /* size of the file; 0: unknown */
     p2pi_byte_stream stream;
@@ -119,7 +120,7 @@ read_chunks(line_reader *self)
         at = line + held;
         P2P_TRY(read_text(self, at, &got));
         if (got == 0)
-            return held > 0 ? visit_line(self, line, held) : P2P_OK;
+            return held > 0 && !self->may_grow ? visit_line(self, line, held) : P2P_OK;
         for (end = at + got; (at = memchr(at, '\n', (size_t)(end - at))) != NULL; line = ++at)
             P2P_TRY(visit_line(self, line, (size_t)(at - line)));
         if (self->bytes > 0)
@@ -171,13 +172,16 @@ p2pi_lines_read(const p2pi_input *input, const char *const *suffixes, p2pi_visit
                                                    .user = user,
                                                    .part = k - 1,
                                                    .parts = parts,
+                                                   .may_grow = input->may_grow && k == parts,
                                                    .encoding = input->param.encoding.s }));
         }
         if (parts > 0)
             return P2P_OK;
     }
-    return read_file(
-        path,
-        (line_reader){
-            .path = input->path, .visit = visit, .user = user, .parts = 1, .encoding = input->param.encoding.s });
+    return read_file(path, (line_reader){ .path = input->path,
+                                          .visit = visit,
+                                          .user = user,
+                                          .parts = 1,
+                                          .may_grow = input->may_grow,
+                                          .encoding = input->param.encoding.s });
 }
