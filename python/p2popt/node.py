@@ -88,21 +88,26 @@ def open_node(swarm: Swarm, owner: Any, handle: Any, **members: Any) -> None:
         check(lib.p2p_simulator_node(simulator, handle, config) if simulator else lib.p2p_node_new(handle, config))
 
 
-def _is_interrupted() -> bool:
-    """Return True during Ctrl-C or sys.exit, and while the interpreter is exiting because of an exception."""
-    if isinstance(sys.exception(), (KeyboardInterrupt, SystemExit)):
+def _is_interrupted(handled: BaseException | None) -> bool:
+    """Return True while an exception is ending the node or the interpreter.
+
+    `handled` is the exception, if any, in whose handler the node was created. Closing a generator is no failure.
+    """
+    if sys.exception() not in (None, handled) and not isinstance(sys.exception(), GeneratorExit):
         return True
     return not threading.main_thread().is_alive() and hasattr(sys, "last_value")
 
 
-def disconnect_node(node: Any, then: Callable[[int], None]) -> None:
+def disconnect_node(node: Any, then: Callable[[int], None], handled: BaseException | None = None) -> None:
     """Wait for the last messages, then call `then` with the status. After Ctrl-C, wait only briefly.
 
-    An interrupted application did not leave on purpose, so it is allowed to rejoin the run after a restart.
+    An application that has raised an exception did not leave on purpose, so it may rejoin after a restart.
     """
-    if _is_interrupted():
-        lib.p2p_node_leave(node, lib.P2P_LEAVE_TO_REJOIN)
     error = sys.exception() or getattr(sys, "last_value", None)
+    if _is_interrupted(handled):
+        if isinstance(error, Exception):
+            lib.p2p_node_crash(node)
+        lib.p2p_node_leave(node, lib.P2P_LEAVE_TO_REJOIN)
     linger, patience = (0.3, 5) if isinstance(error, KeyboardInterrupt) else (86400, None)
     if is_in_callback():  # another thread would deadlock, waiting for this callback to return
         then(lib.p2p_node_disconnect(node, linger))
@@ -110,7 +115,7 @@ def disconnect_node(node: Any, then: Callable[[int], None]) -> None:
         interruptible(lambda: then(lib.p2p_node_disconnect(node, linger)), patience)
 
 
-def _destroy(handle: Any, process: int, cleanup: contextlib.ExitStack, *borrowed: Any) -> None:
+def _destroy(handle: Any, process: int, cleanup: contextlib.ExitStack, handled: Any, *borrowed: Any) -> None:
     """Disconnect and free the node, except in a forked child such as a data loader, which lacks its threads."""
 
     def free(_status: int, _borrowed: Any = borrowed) -> None:
@@ -118,7 +123,7 @@ def _destroy(handle: Any, process: int, cleanup: contextlib.ExitStack, *borrowed
         cleanup.close()
 
     if os.getpid() == process:
-        disconnect_node(handle[0], free)
+        disconnect_node(handle[0], free, handled)
 
 
 def _layer_table(shapes: Layers, formats: Mapping[str, str]) -> list[dict[str, Any]]:
@@ -279,8 +284,9 @@ class Node:
         self._missing: list[int] = []  # the ranks that the last mean has left out
         self._handle = ffi.new("p2p_node **")
         self._cleanup = contextlib.ExitStack()
-        borrowed = self.swarm, x, g, _optimiser
-        self._close = weakref.finalize(self, _destroy, self._handle, os.getpid(), self._cleanup, *borrowed)
+        self._handled = sys.exception()
+        context = self._handle, os.getpid(), self._cleanup, self._handled
+        self._close = weakref.finalize(self, _destroy, *context, self.swarm, x, g, _optimiser)
         saving = self._resume_from(state) if state else {}
         if state_folder is not None:
             saving["state_folder"] = ffi.new("char[]", os.fsencode(state_folder))
@@ -514,7 +520,7 @@ class Node:
     def disconnect(self) -> None:
         """Leave the swarm without changing x. The others continue, and `report` and `state` remain available."""
         self.swarm.set_user(self, False)
-        disconnect_node(self._node, check)
+        disconnect_node(self._node, check, self._handled)
 
     def leave(self) -> None:
         """Disconnect, and write the iterate to x."""
@@ -532,7 +538,10 @@ class Node:
         lib.p2p_node_stop(self._node)
 
     def close(self) -> None:
-        """Leave the run at once and free the node. The next node with this rank starts a new run with the others."""
+        """Leave the run at once and free the node. The next node with this rank starts a new run with the others.
+
+        If an exception causes the call, as in `with` or `finally`, it counts as a crash, and the node can rejoin.
+        """
         self.swarm.set_user(self, False)
         self._close()
 

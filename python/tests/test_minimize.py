@@ -281,7 +281,7 @@ def test_an_exception_ends_only_its_node_of_a_real_swarm():
         except KeyError as error:
             return error
 
-    failed, *others = processes.run(node, processes.local_swarm(3))
+    failed, *others = processes.run(node, processes.local_swarm(3, return_timeout=0))
     assert isinstance(failed, KeyError)
     assert [(r.success, r.verdict.outcome, r.verdict.missing) for r in others] == [(False, "partial", (0,))] * 2
 

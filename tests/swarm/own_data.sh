@@ -31,6 +31,14 @@ whole() {
     swarm own --problem least-squares:intercept=no --rounds 100 --tolerance 0 && is "$ends" 000 statuses && is "$(minimiser)" 8.000000 "x"
 }
 check "each node's whole file counts" whole
+average() {
+    for i in 0 1 2; do printf '0,%s,-1\n' $((3 * i)) >$i/vector.csv; done
+    data=vector.csv
+    swarm own --problem consensus --method choco-gossip --rounds 100 --tolerance 0
+    data=
+    is "$ends" 000 statuses && grep -q '^Average  *3 -1$' 0.out
+}
+check "a node prints the average of short vectors" average
 copies() {
     swarm contiguous --problem least-squares --rounds 100 --tolerance 0 --connect-timeout 5 && is "$ends" 111 statuses &&
         said 0.err "data differs: node " "if each node has its own data, use shard=own"

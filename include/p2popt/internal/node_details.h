@@ -217,6 +217,8 @@ P2P_API p2p_status p2p_swarm_survey(const p2p_swarm *swarm, const p2p_identity *
                                     double seconds, char **text);
 /** Return 1 if the node is still running although all of its neighbours have left. */
 P2P_API int p2p_node_is_alone(p2p_node *self);
+/** End a running node as an error in a callback would, so that the others wait for its return. Disconnect it next. */
+P2P_API void p2p_node_crash(p2p_node *self);
 
 /** Return 1 if the report's objective, accuracy and validation scores come from a final check. */
 P2P_API int p2p_report_has_scores(const p2p_report *report);

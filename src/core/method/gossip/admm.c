@@ -292,8 +292,8 @@ hear_block(admm *s, p2p_context *m, const entry_block *b)
 }
 
 /*
- * Returns the residual of an edge's copies for the terms that `send` used, or infinity if its ends may have used different ones. A
- * silent edge that is not joined counts as 0 once it contributes neither budget multipliers nor copies.
+ * Returns the residual of an edge's copies for the terms that `send` used, or infinity if its ends may have used
+ * different ones. A silent edge that is not joined counts as 0 once it contributes neither multipliers nor copies.
  */
 static double
 residual_of(const admm *s, const p2p_context *m, const p2pi_admm_edge *e)

@@ -100,3 +100,12 @@ p2pi_grace_failed_in(const p2pi_grace *self, size_t i)
 {
     return self->of[i].is_down ? self->of[i].round : self->node->round;
 }
+
+double
+p2pi_seconds_to_return(const p2pi_node_state *node)
+{
+    enum { RECONNECT_SECONDS = 10 }; /* the default round-timeout */
+    const double timeout = isnan(node->values->return_timeout) ? P2PI_GRACE_MAX : node->values->return_timeout;
+
+    return timeout + fmax(node->swarm->values.round_timeout, RECONNECT_SECONDS);
+}

@@ -33,4 +33,7 @@ void p2pi_grace_expect(p2pi_grace *self, size_t i);
 /** Returns the seconds for which the edge has been down, or 0. */
 double p2pi_grace_seconds_down(const p2pi_grace *self, size_t i);
 
+/** Returns how long the other nodes may wait for this one: return-timeout, and some time to reconnect. */
+double p2pi_seconds_to_return(const p2pi_node_state *node);
+
 #endif

@@ -10,8 +10,8 @@
 
 /** Call when the rounds begin. A robust run records its initial point and loss for later comparison. */
 void p2pi_verdict_start(p2pi_machine *self);
-/** Update the drift and plateau tests after a round. A plateau lowers the round limit. */
-void p2pi_verdict_round(p2pi_machine *self);
+/** Update the drift and plateau tests after a round. A plateau lowers the round limit, unless a node is awaited. */
+void p2pi_verdict_round(p2pi_machine *self, bool awaits_return);
 /** Compare the result with its baselines and log any warnings. Call after self->end.reason is set. */
 void p2pi_verdict_finish(p2pi_machine *self);
 /** If the run has not converged, warn of the size limits that may be to blame. */
