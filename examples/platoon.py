@@ -3,7 +3,7 @@
 
 Positions are deviations from each car's place in the formation. Each car plans its next positions under an
 acceleration limit, using a copy of the plan of the car in front. All cars then apply the first step of their plans
-and plan again.
+and plan again, warm-started from the previous plans.
 """
 
 import numpy as np
@@ -40,15 +40,22 @@ def car(rank, position, speed):
     return p2popt.LocalProblem(dim, solve, shared=dim, copies=copies)
 
 
-def accelerations(positions, speeds):
+def plan(positions, speeds, start):
+    """Return the accelerations, and the warm start for the next step.
+
+    Only a successful run has a feasible plan. After any other, the cars coast, and the next run starts cold.
+    """
     cars = [car(rank, *state) for rank, state in enumerate(zip(positions, speeds))]
-    results = p2popt.solve_local(cars, topology="path")
-    return np.array([result.x[0] for result in results] - positions - STEP * speeds) / STEP**2
+    results = p2popt.solve_local(cars, start=start, topology="path", rounds=2000, tolerance=1e-6)
+    if not all(result.verdict.success for result in results):
+        return 0, None
+    return np.array([result.x[0] for result in results] - positions - STEP * speeds) / STEP**2, results
 
 
 if __name__ == "__main__":
-    positions, speeds = np.array([1.5, -2.0, 0.5, 2.5]), np.zeros(4)
+    positions, speeds, start = np.array([1.5, -2.0, 0.5, 2.5]), np.zeros(4), None
     for step in range(1, 9):
-        speeds = speeds + STEP * accelerations(positions, speeds)
+        accelerations, start = plan(positions, speeds, start)
+        speeds = speeds + STEP * accelerations
         positions = positions + STEP * speeds
         print(f"{step * STEP:.1f} s:", *(f"{position:9.5f}" for position in positions))

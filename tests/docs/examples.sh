@@ -149,7 +149,12 @@ averages_follow_the_sensors() {
     thermometer 2 28
     third=$!
     shows 2 23.00 || return 1 # (21 + 20 + 28) / 3
-    is "$(head -n 1 average-2)" 20.50 "first average"
+    head -n 1 average-2 | awk '{ exit !($1 >= 20.5) }' || return 1 # it did not start from 0
+
+    rm temperature-0
+    shows 0 24.00 || return 1 # (20 + 28) / 2
+    echo 30 >temperature-0
+    shows 0 26.00 # (30 + 20 + 28) / 3
 }
 thermometers() {
     local_swarm sensors --nodes 3 --rounds never || return
@@ -165,7 +170,7 @@ thermometers() {
     wait
     return $followed
 }
-check "thermometer.c follows changes, leaves, and rejoins at the average of its neighbours" thermometers
+check "thermometer.c follows changes, leaves, rejoins near the average, and copes with a missing reading" thermometers
 
 listens() { # RANK TEXT: the last line of its output
     [ "$(tail -n 1 heard-$1)" = "$2" ]

@@ -32,7 +32,7 @@ whole() {
 }
 check "each node's whole file counts" whole
 average() {
-    for i in 0 1 2; do printf '0,%s,-1\n' $((3 * i)) >$i/vector.csv; done
+    for i in 0 1 2; do printf '%s,-1\n' $((3 * i)) >$i/vector.csv; done
     data=vector.csv
     swarm own --problem consensus --method choco-gossip --rounds 100 --tolerance 0
     data=

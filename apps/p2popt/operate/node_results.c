@@ -9,7 +9,9 @@
 
 #include <math.h>
 #include <p2popt/internal/node_details.h>
+#include <p2popt/unstable/spec_traits.h>
 #include <stdlib.h>
+#include <string.h>
 
 bool
 node_has_tolerance(const p2p_swarm *swarm)
@@ -111,6 +113,21 @@ print_quality(const node_outcome *o, const p2p_verdict *verdict)
     summary_print_minibatches(verdict->skipped_gradients, verdict->clipped_gradients);
 }
 
+/* An average with few entries is the whole result, which the user should not have to read from a file. */
+static void
+print_average(const node_outcome *o)
+{
+    enum { ENTRIES_MAX = 8, ENTRY_TEXT = 20 };
+    char text[ENTRIES_MAX * ENTRY_TEXT] = "";
+
+    if (!(p2p_spec_traits("problem", p2p_swarm_get(o->swarm, "problem")) & P2P_SPEC_AVERAGES) ||
+        o->x.dim > ENTRIES_MAX)
+        return;
+    for (size_t k = 0; k < o->x.dim; k++)
+        snprintf(text + strlen(text), ENTRY_TEXT, "%s%.8g", k > 0 ? " " : "", p2p_vec_get(o->x, k));
+    summary_field("Average", "%s", text);
+}
+
 void
 node_print_summary(const node_outcome *o, bool has_failed)
 {
@@ -134,6 +151,8 @@ node_print_summary(const node_outcome *o, bool has_failed)
     if (has_failed)
         return;
     print_quality(o, &verdict);
+    if (o->x.data != NULL)
+        print_average(o);
     summary_print_traffic(o->swarm, r->x.dim, sent);
     if (o->is_incomplete)
         print_period(r);

@@ -38,7 +38,8 @@ enum {
      * this holds only without compression.
      */
     P2P_SPEC_EXACT = 1 << 18,
-    P2P_SPEC_EXACT_IF_LOSSLESS = 1 << 19
+    P2P_SPEC_EXACT_IF_LOSSLESS = 1 << 19,
+    P2P_SPEC_AVERAGES = 1 << 20 /* problem: the result is the mean of the initial points */
 };
 
 /** A parsed spec. */

@@ -67,6 +67,7 @@ p2pi_problem_spec(const char *text, p2p_spec *out)
     P2P_TRY(p2pi_problem_option(out, "loss", &loss));
     out->traits = members[i]->traits & P2PI_PROBLEM_VALUES ? P2P_SPEC_VALUES : 0;
     out->traits |= members[i]->traits & P2PI_PROBLEM_INDICES ? P2P_SPEC_INDICES : 0;
+    out->traits |= members[i]->flags & P2P_PROBLEM_ZERO ? P2P_SPEC_AVERAGES : 0;
     out->traits |= intercept == 0 ? P2P_SPEC_NO_INTERCEPT : 0;
     out->traits |= members[i]->accuracy != NULL && loss == CLASS_LOSS ? SPEC_CLASSES : 0;
     return P2P_OK;
