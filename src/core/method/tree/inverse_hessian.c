@@ -6,17 +6,16 @@
 #include "core/method/tree/inverse_hessian.h"
 
 #include <math.h>
-#include <sys/param.h>
 
 p2p_status
 p2pi_inverse_init(p2pi_inverse_hessian *self, p2p_context *m, size_t columns, size_t pairs)
 {
-    self->capacity = pairs;
     if ((self->head = p2p_alloc_state(m, "model", sizeof *self->head)) == NULL)
         return P2P_ENOMEM;
+    self->pairs = (p2pi_lbfgs_pairs){ .head = &self->head->pairs, .capacity = pairs };
     P2P_TRY(p2pi_doubles_new(m, "model.columns", columns, &self->columns));
-    P2P_TRY(p2pi_doubles_new(m, "model.steps", pairs, &self->steps));
-    return p2pi_doubles_new(m, "model.changes", pairs, &self->changes);
+    P2P_TRY(p2pi_doubles_new(m, "model.steps", pairs, &self->pairs.steps));
+    return p2pi_doubles_new(m, "model.changes", pairs, &self->pairs.changes);
 }
 
 /*
@@ -56,42 +55,28 @@ invert_sketch(const p2pi_inverse_hessian *self, double scale, p2p_vec v)
 void
 p2pi_inverse_learn(p2pi_inverse_hessian *self, p2p_vec s, p2p_vec y)
 {
-    p2pi_inverse_head *h = self->head;
-    const size_t slot = (size_t)(h->pairs % self->capacity);
-    const double curvature = p2pi_inner(s, y);
-    double scale;
-
-    if (!(curvature > 0 && isnormal(curvature)))
+    if (!p2pi_pairs_add(&self->pairs, s, y))
         return;
-    h->pairs++;
-    h->curvature[slot] = curvature;
-    p2pi_assign(p2pi_nth(self->steps, slot), s);
-    p2pi_assign(p2pi_nth(self->changes, slot), y);
+    const double curvature = p2pi_pairs_newest(&self->pairs, &y);
+
     p2pi_assign(s, y);
     invert_sketch(self, 1, s);
-    scale = curvature / p2pi_inner(y, s);
-    h->scale = scale > 0 && isnormal(scale) ? scale : h->scale;
+    const double scale = curvature / p2pi_inner(y, s);
+
+    if (scale > 0 && isnormal(scale))
+        self->head->scale = scale;
 }
 
-/* v = H v, by the two-loop recursion. */
+static void
+apply_initial(const void *context, p2p_vec v)
+{
+    const p2pi_inverse_hessian *self = context;
+
+    invert_sketch(self, self->head->scale, v);
+}
+
 void
 p2pi_inverse_apply(const p2pi_inverse_hessian *self, p2p_vec v)
 {
-    const p2pi_inverse_head *h = self->head;
-    const uint64_t oldest = h->pairs - MIN(h->pairs, self->capacity);
-    double factor[P2PI_PAIRS_MAX] = { 0 };
-
-    for (uint64_t k = h->pairs; k-- > oldest;) {
-        const size_t i = (size_t)(k % self->capacity);
-
-        factor[i] = p2pi_inner(p2pi_nth(self->steps, i), v) / h->curvature[i];
-        p2pi_add(v, -factor[i], p2pi_nth(self->changes, i));
-    }
-    invert_sketch(self, h->scale, v);
-    for (uint64_t k = oldest; k < h->pairs; k++) {
-        const size_t i = (size_t)(k % self->capacity);
-
-        p2pi_add(v, factor[i] - p2pi_inner(p2pi_nth(self->changes, i), v) / h->curvature[i],
-                 p2pi_nth(self->steps, i));
-    }
+    p2pi_pairs_apply(&self->pairs, NULL, apply_initial, self, v);
 }

@@ -1,29 +1,25 @@
 /*
  * The L-BFGS approximation H of the inverse Hessian. It starts from the inverse of a sketch V V' + c I, and is
- * updated with pairs of a step s and the resulting gradient difference y.
- *
- * Source: Liu, Nocedal, "On the limited memory BFGS method for large scale optimization", Math. Program. 45, 1989.
+ * updated with pairs of a step s and the resulting gradient difference y (lbfgs_pairs.h).
  */
 #ifndef P2PI_INVERSE_HESSIAN_H
 #define P2PI_INVERSE_HESSIAN_H
 
 #include "core/method/tree/doubles.h"
+#include "core/preconditioner/newton/lbfgs_pairs.h"
 #include "core/preconditioner/sketch/hessian_sketch.h"
 
-enum { P2PI_PAIRS_MAX = 100 };
-
 typedef struct {
-    uint64_t count, pairs;            /* columns of V; pairs since the sketch */
-    double level, trace;              /* c, and the trace of the sketch */
-    double scale;                     /* of the inverse of the sketch, from the last pair */
-    double curvature[P2PI_PAIRS_MAX]; /* s'y */
+    uint64_t count;        /* columns of V */
+    double level, trace;   /* c, and the trace of the sketch */
+    double scale;          /* of the inverse of the sketch, from the last pair */
+    p2pi_pairs_head pairs; /* since the sketch */
 } p2pi_inverse_head;
 
 typedef struct {
     p2pi_inverse_head *head;
     p2p_vec columns; /* orthogonal, and scaled so that the inverse of the sketch is (I - V V') / c */
-    p2p_vec steps, changes;
-    size_t capacity; /* of pairs; a new one replaces the oldest */
+    p2pi_lbfgs_pairs pairs;
 } p2pi_inverse_hessian;
 
 /** P2P_ENOMEM. */

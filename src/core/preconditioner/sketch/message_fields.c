@@ -40,6 +40,15 @@ p2pi_field_put_vector(uint8_t *out, p2p_vec v, double spacing)
     return out + p2p_grid_encode(v.dim, v.data, spacing, out);
 }
 
+uint8_t *
+p2pi_field_put_innovation(uint8_t *out, p2p_vec v, p2p_vec reference, double spacing, p2p_vec work)
+{
+    p2p_vec_sub(work, p2p_view_of(v), p2p_view_of(reference));
+    out = p2pi_field_put_vector(out, work, spacing);
+    p2pi_add(reference, 1, work);
+    return out;
+}
+
 uint64_t
 p2pi_field_take(p2pi_field_reader *in, size_t bytes)
 {
@@ -73,4 +82,11 @@ p2pi_field_take_vector(p2pi_field_reader *in, p2p_vec v)
     in->left -= len;
     if ((in->has_failed |= len == 0 || !p2pi_is_moderate(v)))
         p2p_vec_zero(v);
+}
+
+void
+p2pi_field_take_innovation(p2pi_field_reader *in, p2p_vec reference, p2p_vec work)
+{
+    p2pi_field_take_vector(in, work);
+    p2pi_add(reference, 1, work);
 }

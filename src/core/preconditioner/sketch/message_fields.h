@@ -1,6 +1,5 @@
 /*
- * Compact encoding of the integers, reals and vectors in Hessian sketches and in the other tree-lbfgs messages. Input
- * from a peer is untrusted, so every field is validated. The first invalid field sets `has_failed`, after which the
+ * Compact encoding of the integers, reals and vectors in Hessian sketches, in the other tree-lbfgs messages and in the sums of descent attempts. Input from a peer is untrusted, so every field is validated. The first invalid field sets `has_failed`, after which the
  * reader returns only zeros.
  */
 #ifndef P2PI_MESSAGE_FIELDS_H
@@ -30,9 +29,13 @@ uint8_t *p2pi_field_put(uint8_t *out, uint64_t value, size_t bytes);
 uint8_t *p2pi_field_put_real(uint8_t *out, double value, p2pi_precision bytes);
 /** Round v as p2p_grid_encode does. */
 uint8_t *p2pi_field_put_vector(uint8_t *out, p2p_vec v, double spacing);
+/** Innovation compression: put v - reference, and add its rounded value to the reference. `work` may be v. */
+uint8_t *p2pi_field_put_innovation(uint8_t *out, p2p_vec v, p2p_vec reference, double spacing, p2p_vec work);
 
 uint64_t p2pi_field_take(p2pi_field_reader *in, size_t bytes);
 double p2pi_field_take_real(p2pi_field_reader *in, p2pi_precision bytes);
 void p2pi_field_take_vector(p2pi_field_reader *in, p2p_vec v);
+/** Add an innovation to the reference, which then equals that of the sender. */
+void p2pi_field_take_innovation(p2pi_field_reader *in, p2p_vec reference, p2p_vec work);
 
 #endif
