@@ -2,7 +2,7 @@
 # Runs the bench programs of a build folder, prints a table and writes results.json beside them.
 # Usage: run-bench.sh [--quick] [PART...], in the build folder. With --quick, the sizes are tiny and the numbers useless.
 usual='engine sim overlap compressors alternatives memory aggregators gradients kernels'
-others='advice calls coarse convergence faults floods gossip language large link networks overhead peers regression restart robust robust-cost robust-sgd sgd sizes strangers torch worst'
+others='advice calls coarse convergence faults floods gossip language large link networks overhead peers regression restart robust robust-cost robust-sgd sgd sizes smooth strangers torch worst'
 tree=$(cd "$(dirname "$0")/../.." && pwd)
 quick=
 [ "${1-}" != --quick ] || { quick=$1 && shift; }
@@ -63,6 +63,7 @@ measure() {
     sgd) python_bench training/sgd.py ./p2popt $quick ;;
     sim) bench/sim_bench ./p2popt ${quick:+20 10 5} ;;
     sizes) python_bench problems/sizes.py ${quick:+20} ;;
+    smooth) python_bench problems/smooth.py ${quick:+logistic} ;;
     strangers) python_bench memory/strangers.py ./p2popt ${quick:+2} ;;
     torch) python_bench training/torch_bench.py ${quick:+--quick link size slow-node adam adam-costs ten-million costs compressors} ;;
     worst) python_bench robust/worst_attack.py $quick ;;

@@ -42,6 +42,7 @@ class Verdict:
     bytes_sent: int  #: by that node to all its neighbours, including framing and encryption
     seconds: float  #: since its first round (virtual in a simulation), or real time if `minimize` runs all nodes
     has_newton_restart: bool  #: one node computed a restart point from the summed Jacobian or Hessian
+    has_lbfgs_restart: bool  #: the rounds were slow, so one node took L-BFGS steps on the summed gradients
     had_standby: bool  #: a slow link was put on standby, so the result depends on timing
     skipped_gradients: int  #: minibatch gradients of this process's nodes that were not finite; see p2popt-sgd(7)
     clipped_gradients: int  #: those that were clipped because they were far larger than the recent ones
@@ -85,6 +86,7 @@ def verdict_of(v: Any, missing: Iterable[int], tolerated: int = 0) -> Verdict:
         v.bytes_sent,
         v.seconds,
         bool(v.has_newton_restart),
+        bool(v.has_lbfgs_restart),
         bool(v.had_standby),
         v.skipped_gradients,
         v.clipped_gradients,

@@ -7,7 +7,8 @@ the failures on problems with a solution: "lost" if the returned model is accura
 
 Seeds from 1000000 draw large sparse problems, most of which are so ill-conditioned that they need a Newton attempt.
 From 500000 and from 1500000, half of the seeds draw borderline cases instead: a start at one site's optimum, a solution
-that decays to zero, or a size next to a limit of p2popt-features(7).
+that decays to zero, or a size next to a limit of p2popt-features(7). Seeds from 2000000 draw unbounded problems in
+single precision that are large and slow enough for a descent attempt.
 
 transformed_problems.py --compare OLD NEW summarises the output of two builds for the same seeds.
 """
@@ -33,7 +34,7 @@ import p2popt
 NODES, ROUNDS = 3, 1000
 F32_ACCURACY, F64_ACCURACY = 1e-2, 1e-4
 PADDED_DIM = 130  # just above the size up to which every problem gets a dense matrix
-FIRST_LARGE_SEED, FIRST_BORDERLINE_SEED = 1_000_000, 500_000
+FIRST_LARGE_SEED, FIRST_BORDERLINE_SEED, FIRST_RAY_SEED = 1_000_000, 500_000, 2_000_000
 LARGE_DIMS = 1100, 3000
 # The large seeds are cheap ones that cover every family, both precisions, and an infeasible and an unbounded problem.
 SAMPLE = [*range(30), *(FIRST_LARGE_SEED + k for k in (3, 9, 10, 13, 14, 25, 38, 57, 126, 144))]
@@ -54,6 +55,8 @@ SAMPLE += [1900043]
 SAMPLE += [950091]
 # An early overshoot must not keep a flat direction from being stretched.
 SAMPLE += [830188]
+# A descent attempt follows the ray of an unbounded problem.
+SAMPLE += [FIRST_RAY_SEED + k for k in range(4)]
 # The name, the loss and its slope, as functions of the scores and the labels.
 LOSSES = [
     ("least-squares", lambda s, y: (s - y) ** 2 / 2, lambda s, y: s - y),
@@ -72,7 +75,7 @@ class Case:
         self.dtype, self.accuracy = (np.float32, F32_ACCURACY) if "f32" in self else (np.float64, F64_ACCURACY)
         self.precision = "f32" if "f32" in self else "f64"
         self.ranks = self.random.permutation(NODES) if "ranks" in self else np.arange(NODES)
-        self.has_newton_restart = False
+        self.has_newton_restart = self.has_lbfgs_restart = False
         self.dim = None  # the family chooses the size
 
     def __contains__(self, name):
@@ -101,10 +104,10 @@ class Case:
         order = self.random.permutation(len(vector)) if "order" in self else slice(None)
         return matrix[:, order] @ vector[order]
 
-    def solve(self, operator, start, lower=None, game=False):
+    def solve(self, operator, start, lower=None, game=False, rounds=ROUNDS):
         """Returns x and the outcome of a minimisation, or of a VI if `game` is set."""
         parts = [lambda x, rank=rank: operator(rank, x.astype(self.dtype)) for rank in self.ranks]
-        settings = {"rounds": ROUNDS, "dtype": self.precision}
+        settings = {"rounds": rounds, "dtype": self.precision}
         if lower is not None and np.isfinite(lower).any():
             settings["bounds"] = optimize.Bounds(lower, np.inf)
         if game:
@@ -112,6 +115,7 @@ class Case:
         else:
             result = p2popt.minimize(None, start, jac=parts, **settings)
         self.has_newton_restart = result.verdict.has_newton_restart
+        self.has_lbfgs_restart = result.verdict.has_lbfgs_restart
         return result.x.astype(float), result.verdict.outcome
 
 
@@ -353,6 +357,25 @@ def regulator(case):
     return outcome, abs(z[: 3 * steps] - best).max() / abs(best).max()
 
 
+def unbounded_fit(case):
+    """A convex loss of fewer scores than variables, plus a linear term that falls along their null space."""
+    random = case.random
+    case.dtype, case.precision = np.float32, "f32"
+    dim = random.integers(PADDED_DIM, 200)
+    rows = random.choice([4, 12, 30, dim // 2, dim - 1])
+    units = 10 ** random.uniform(-1, 1, dim) if "scale" in case else 1
+    A = (random.normal(size=(rows, dim)) * units / np.sqrt(dim)).astype(np.float32)
+    pulls = random.normal(size=(NODES, dim))
+    slope = A.T @ random.normal(size=rows) + 10 ** random.uniform(-2, 0) * random.normal(size=dim)
+    pulls = (pulls - pulls.mean(0) + slope).astype(np.float32)
+
+    def gradient(rank, x):
+        scores = case.product(A, x)
+        return A.T @ (scores + np.tanh(scores)) - pulls[rank]
+
+    return case.solve(gradient, np.zeros(dim), rounds=3 * ROUNDS)[1], None
+
+
 def near_limits(family, *limits):
     """Returns a family whose sizes lie on both sides of these limits."""
 
@@ -397,6 +420,8 @@ SUCCESSES = "converged", "stationary", "approximate"
 
 
 def family_of(seed):
+    if seed >= FIRST_RAY_SEED:
+        return unbounded_fit, ["ranks", "scale", "order"]
     is_large = seed >= FIRST_LARGE_SEED
     if seed % FIRST_LARGE_SEED >= FIRST_BORDERLINE_SEED and seed % 2:
         families, seed = LARGE_BORDERLINE_FAMILIES if is_large else BORDERLINE_FAMILIES, seed // 2
@@ -424,13 +449,15 @@ def judge(seed):
         result = "no solution"
     else:
         result = "lost" if is_accurate else "unsolved"
-    restart = " after a Newton restart" * case.has_newton_restart
+    restart = (
+        " after a Newton restart" * case.has_newton_restart + " after an L-BFGS restart" * case.has_lbfgs_restart
+    )
     return result, f"seed {seed}, {family.__name__} ({', '.join(case.names)}): {result}{restart}, error {error}"
 
 
 def compare(*paths):
     """Prints the number of results in each class, and the seeds whose result has changed to anything but "solved"."""
-    pattern = r"- seed (\d+), .*\): (.*?)(?: after a Newton restart)?, error"
+    pattern = r"- seed (\d+), .*\): (.*?)(?: after an? \S+ restart)*, error"
     old, new = (dict(re.findall(pattern, pathlib.Path(path).read_text())) for path in paths)
     seeds = [seed for seed in old if seed in new]
     print(f"{len(seeds)} seeds\n{'':20} {'old':>5} {'new':>5}")

@@ -118,6 +118,8 @@ summary_print_restart(const p2p_verdict *verdict)
 {
     if (verdict->has_newton_restart)
         summary_field("Restart", "from a Newton point, which one node computed from the summed Jacobian or Hessian");
+    if (verdict->has_lbfgs_restart)
+        summary_field("Restart", "from an L-BFGS point, which one node computed from the summed gradients");
 }
 
 const char *

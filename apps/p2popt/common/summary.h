@@ -43,7 +43,7 @@ void summary_print_minibatches(uint64_t skipped, uint64_t clipped);
 void summary_print_run(const summary_run *run);
 /** Print the field Verdict, unless it would only repeat the outcome. */
 void summary_print_verdict(const p2p_verdict *verdict);
-/** Print the field Restart if the run used a Newton restart point. */
+/** Print the field Restart for each kind of restart point that one node computed. */
 void summary_print_restart(const p2p_verdict *verdict);
 /** Returns the label of an optimality measure in a progress line. */
 const char *summary_measure_label(p2p_measure measure);

@@ -50,6 +50,7 @@ typedef struct {
     bool measures_gradient; /* in a robust run, and while the divergence test learns its scale */
     double gradient_length; /* of the last gradient that was measured */
     bool paced;             /* as in p2pi_engine_config */
+    bool rests;             /* set for each round by p2pi_engine_rest */
     bool begins_window;     /* first part of a later window; set by p2pi_windows_choose */
 
     /* Set by `start`. */

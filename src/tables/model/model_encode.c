@@ -320,6 +320,8 @@ verdict_json(const p2p_training *t)
         json_object_set_new(object, "had_standby", json_true());
     if (v->size >= P2PI_SIZE_WITH(p2p_verdict, has_newton_restart) && v->has_newton_restart)
         json_object_set_new(object, "has_newton_restart", json_true());
+    if (v->size >= P2PI_SIZE_WITH(p2p_verdict, has_lbfgs_restart) && v->has_lbfgs_restart)
+        json_object_set_new(object, "has_lbfgs_restart", json_true());
     if (v->proof == P2P_PROOF_NONE)
         return object;
     covered = json_array();

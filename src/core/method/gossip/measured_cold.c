@@ -17,7 +17,7 @@ at_x_or_probe(void *instance, p2p_context *m)
 {
     const p2pi_cold *self = instance;
 
-    return p2pi_measured_step_ask(&self->step, m, p2p_view_of(m->x));
+    return p2p_round_rests(m) ? p2p_nothing : p2pi_measured_step_ask(&self->step, m, p2p_view_of(m->x));
 }
 
 /* Adapt the step size and send prox(y_i), leaving y_i = x_i - step (grad f_i(x_i) + d_i) in m->g. */
@@ -27,6 +27,8 @@ send_prox_of_y(void *instance, p2p_context *m)
     p2pi_cold *self = instance;
     const p2p_vec y = m->g, sent = self->step.trial;
 
+    if (p2p_round_rests(m))
+        return p2pi_send_at_rest(m, self->e, (const float[]){ 0 });
     p2pi_measured_step_measure(&self->step, m, p2p_view_of(m->x));
     if (p2pi_measured_step_probes(&self->step))
         return P2P_OK;
@@ -51,6 +53,8 @@ update_with_weights(void *instance, p2p_context *m)
     p2pi_cold *self = instance;
     const p2p_view y = p2p_view_of(m->g);
 
+    if (p2p_round_rests(m))
+        return p2p_laplacian_into(m, self->e, m->dual_gain, self->d, y, 0, m->g);
     if (p2pi_measured_step_probes(&self->step))
         return P2P_OK;
     P2P_TRY(p2p_laplacian_into(m, self->e, m->dual_gain, self->d, y, -self->gossip * m->step, m->x));

@@ -113,6 +113,11 @@ p2p_status p2pi_measured_step_update(p2pi_measured_step *self, p2p_context *m, p
 double p2pi_measured_step_back(p2pi_measured_step *self, p2p_context *m);
 /** Returns the tag gain / m->step, or 0 if the step size is unknown. */
 float p2pi_step_tag(const p2p_context *m, double gain);
+/**
+ * The `send` of a round that rests (p2p_round_rests): no innovation, with tags whose first one, the gain, is 0. An edge
+ * uses the smaller gain of its ends, so it is idle whether or not the neighbour rests too.
+ */
+p2p_status p2pi_send_at_rest(p2p_context *m, p2p_collective *c, const float *tags);
 /** Call in `receive` to update `least` and `largest`. Tag number `tag` must hold p2pi_step_tag(m, 1). */
 void p2pi_measured_step_hear(p2pi_measured_step *self, p2p_context *m, const p2p_collective *c, size_t tag);
 

@@ -278,23 +278,43 @@ take_newton_step(p2pi_sketch_prox *self)
     return true;
 }
 
-/*
- * Convert z to the variables u, solve F(a) = 0 starting from a = 0, and convert back. If P leaves y unchanged, a = 0
- * is already the solution and z stays as it is.
- */
-void
-p2pi_sketch_prox_apply(p2pi_sketch_prox *self, double step, double *z)
+/* Solve F(a) = 0, starting from a = 0. Returns false if P leaves y unchanged, so that a = 0 is the solution. */
+static bool
+solve(p2pi_sketch_prox *self, double step)
 {
     self->step = step;
-    memcpy(self->y, z, self->dim * sizeof *z);
-    p2pi_sketch_map_shrink(self->map, vec(self->dim, self->y));
     memset(self->a, 0, sizeof self->a);
     evaluate_residual(self);
     if (p2p_vec_norminf(view(self->dim, self->moved)) == 0)
-        return;
+        return false;
     for (size_t steps = 0; steps < NEWTON_STEPS_MAX; steps++)
         if (!take_newton_step(self))
             break;
+    return true;
+}
+
+/* Convert z to the variables u, and back if the prox has moved it. */
+void
+p2pi_sketch_prox_apply(p2pi_sketch_prox *self, double step, double *z)
+{
+    memcpy(self->y, z, self->dim * sizeof *z);
+    p2pi_sketch_map_shrink(self->map, vec(self->dim, self->y));
+    if (!solve(self, step))
+        return;
     memcpy(z, self->u, self->dim * sizeof *z);
     p2pi_sketch_map_expand(self->map, vec(self->dim, z));
+}
+
+void
+p2pi_sketch_prox_confine(p2pi_sketch_prox *self, size_t k, double lower, double upper)
+{
+    self->limits[k] = (entry_limits){ .lower = lower, .upper = upper };
+}
+
+void
+p2pi_sketch_prox_project(p2pi_sketch_prox *self, double *u)
+{
+    memcpy(self->y, u, self->dim * sizeof *u);
+    if (solve(self, 0))
+        memcpy(u, self->u, self->dim * sizeof *u);
 }

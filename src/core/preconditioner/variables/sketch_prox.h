@@ -30,4 +30,9 @@ p2pi_sketch_prox *p2pi_sketch_prox_new(const p2pi_sketch_map *map, p2pi_arena *a
 void p2pi_sketch_prox_build(p2pi_sketch_prox *self, const double *origin);
 void p2pi_sketch_prox_apply(p2pi_sketch_prox *self, double step, double *z);
 
+/** Instead of p2pi_sketch_prox_build: confine entry k of u to an interval, without a 1-norm. */
+void p2pi_sketch_prox_confine(p2pi_sketch_prox *self, size_t k, double lower, double upper);
+/** As p2pi_sketch_prox_apply with the step 0, but in the variables u. */
+void p2pi_sketch_prox_project(p2pi_sketch_prox *self, double *u);
+
 #endif

@@ -97,6 +97,8 @@ p2pi_check_note_result(p2pi_checker *self, const p2pi_check_result *result)
 
     if (result->flags & P2PI_HAS_NEWTON_RESTART)
         s->attempts.has_restart = true;
+    if (result->flags & P2PI_HAS_LBFGS_RESTART)
+        s->attempts.has_lbfgs_restart = true;
     if (result->flags & P2PI_REFUTES_MU)
         s->is_mu_refuted = true;
     if (s->is_mu_refuted && s->found.measure == P2P_MEASURE_BOUND) { /* withdraw the bound of an earlier check */
@@ -368,7 +370,7 @@ p2pi_checker_had_standby(const p2pi_checker *self)
 }
 
 /*
- * Set the members of `out` that describe a ray and a Newton restart. A node that has just restarted may lack the
+ * Set the members of `out` that describe a ray and the restarts. A node that has just restarted may lack the
  * preconditioner, and then cannot list the growing entries.
  */
 void
@@ -379,6 +381,7 @@ p2pi_checker_describe(const p2pi_checker *self, p2p_verdict *out)
     if (self == NULL)
         return;
     out->has_newton_restart = self->s->attempts.has_restart;
+    out->has_lbfgs_restart = self->s->attempts.has_lbfgs_restart;
     if (!self->s->has_ray || out->outcome != P2P_NOT_CONVERGED)
         return;
     out->has_ray = 1;

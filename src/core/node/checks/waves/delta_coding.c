@@ -163,6 +163,8 @@ shorten_vectors(p2pi_checker *self, size_t i, const p2pi_check_message *m, p2pi_
 void
 p2pi_check_shorten(p2pi_checker *self, size_t i, const p2pi_check_message *m, p2pi_packet **packet)
 {
+    if (m->wave == P2PI_WAVE_GRADIENTS)
+        p2pi_trip_encode(self, i, m, packet);
     shorten_factor(self, m, packet);
     shorten_vectors(self, i, m, packet);
 }
@@ -236,7 +238,7 @@ expand_vectors(p2pi_checker *self, p2pi_node_message *message, const p2pi_check_
     const coded_part part = part_of(self, m, start);
 
     self->of[message->from].point = m->point_of_sender;
-    if (m->reference == 0 || part.at > message->packet->len - P2PI_HEADER_BYTES)
+    if (m->wave == P2PI_WAVE_GRADIENTS || m->reference == 0 || part.at > message->packet->len - P2PI_HEADER_BYTES)
         return P2PI_NO_CHANGE;
     if (m->reference != p2pi_check_digest(p2p_view_of(self->point)))
         return P2PI_UNNEEDED;
@@ -286,5 +288,11 @@ p2pi_check_expand(p2pi_checker *self, p2pi_node_message *message)
         return P2PI_NO_CHANGE;
     const p2pi_change change = expand_vectors(self, message, &m, start);
 
+    if (m.wave == P2PI_WAVE_GRADIENTS && (m.flags & P2PI_IS_TRIP)) {
+        p2pi_packet *whole = NULL;
+        const p2pi_change failure = p2pi_trip_decode(self, message, m, start, &whole);
+
+        return whole != NULL ? replace_packet(self, message, whole) : failure;
+    }
     return change == P2PI_NO_CHANGE && factor_bytes(self, &m) > 0 ? expand_factor(self, message, &m, start) : change;
 }
