@@ -12,6 +12,10 @@
 #include "core/base/numeric/double_vectors.h"
 
 #include <math.h>
+#include <stdlib.h>
+
+/* An entry is saturated if its scaled gradient is this multiple of the typical one. Chosen empirically. */
+enum { SATURATION = 10 };
 
 /*
  * Without a prox the slope is computed directly as t g, because (x - t^2 g) - x would lose a small gradient to
@@ -46,6 +50,60 @@ p2pi_scaled_residual_of(const p2pi_measurement *m, const p2pi_precond *precond, 
         x[k] /= t;
     }
     return (p2pi_scaled_residual){ p2p_vec_norm2(view(dim, x)), p2p_vec_norm2(view(dim, y)) };
+}
+
+static int
+compare_doubles(const void *a, const void *b)
+{
+    return (*(const double *)a > *(const double *)b) - (*(const double *)a < *(const double *)b);
+}
+
+double
+p2pi_median_scale(size_t dim, const double *t, double *work)
+{
+    p2p_vec_copy(vec(dim, work), view(dim, t));
+    qsort(work, dim, sizeof *work, compare_doubles);
+    return work[dim / 2];
+}
+
+double
+p2pi_limit_scales(size_t dim, double *t, const double *g, double multiple, double *work)
+{
+    const double median = p2pi_median_scale(dim, t, work);
+    double cut = 1;
+
+    for (size_t k = 0; k < dim; k++)
+        work[k] = g[k] * fmin(t[k], median);
+    const double typical = p2pi_length(vec(dim, work)) / sqrt((double)dim);
+
+    for (size_t k = 0; k < dim; k++) {
+        const double most = g[k] != 0 ? fmax(median, multiple * typical / fabs(g[k])) : INFINITY;
+
+        cut = fmax(cut, t[k] / most);
+        t[k] = fmin(t[k], most);
+    }
+    return cut;
+}
+
+bool
+p2pi_limit_saturated_scales(const p2pi_measurement *m, const p2pi_precond *precond, double *work)
+{
+    const size_t dim = precond->dim;
+    double *t = work, *g = work + dim;
+
+    p2pi_scaled_residual_of(m, precond, work); /* leaves the scaled step in g, which respects the bounds */
+    for (size_t k = 0; k < dim; k++) {
+        t[k] = p2pi_scale_value(precond->scales[k]);
+        g[k] /= t[k];
+    }
+    if (p2pi_limit_scales(dim, t, g, SATURATION, work + 2 * dim) == 1)
+        return false;
+    for (size_t k = 0; k < dim; k++)
+        precond->scales[k] = p2pi_scale_of(t[k]);
+    const p2pi_scaled_residual r = p2pi_scaled_residual_of(m, precond, work);
+
+    precond->head->size = r.size + r.slope;
+    return true;
 }
 
 p2pi_regulariser

@@ -43,4 +43,16 @@ void p2pi_regulariser_row(p2pi_regulariser self, size_t k, double curvature, dou
 /** Returns |D x|. `work` must hold dim doubles. */
 double p2pi_regulariser_norm(p2pi_regulariser self, const double *x, double *work);
 
+/* ---- saturated entries, which have a gradient but almost no curvature, so that their measured scales are huge */
+
+/** `work` has dim entries. */
+double p2pi_median_scale(size_t dim, const double *t, double *work);
+/**
+ * Let a scale exceed the median only as far as t_k |g_k| stays within this multiple of its typical value. Returns the
+ * largest factor by which a scale has shrunk. `work` has dim entries.
+ */
+double p2pi_limit_scales(size_t dim, double *t, const double *g, double multiple, double *work);
+/** The same for the scales and the size of a preconditioner. Returns true if they change. `work` has 3 dim entries. */
+bool p2pi_limit_saturated_scales(const p2pi_measurement *m, const p2pi_precond *precond, double *work);
+
 #endif
