@@ -44,17 +44,10 @@ def test_a_user_defined_huber_loss_finds_labels_far_from_zero():
     assert result.success and abs(sum(g(result.x) for g in parts)).max() < 1e-3
 
 
-def assert_quartic_is_solved(seed):
+@pytest.mark.parametrize("seed", [1, 4])
+def test_a_singular_minimum_is_reached(seed):
     random = np.random.default_rng(seed)
     best, weights = random.normal(size=160), 0.5 + random.random(160)
     parts = [lambda x, w=weights * (np.arange(160) % 4 == i): w * (x - best) ** 3 for i in range(4)]
     result = p2popt.minimize(None, np.zeros(160), jac=parts, rounds=2000)
     assert result.success and result.x == pytest.approx(best, abs=1e-5)
-
-
-def test_a_hessian_that_stays_stale_is_given_up():
-    assert_quartic_is_solved(seed=4)  # with this seed, the run measures a dense Hessian
-
-
-def test_newton_steps_reach_a_singular_minimum():
-    assert_quartic_is_solved(seed=1)  # with this seed, the run tries Newton steps first

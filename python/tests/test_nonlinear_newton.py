@@ -202,12 +202,8 @@ def test_overshooting_rounds_get_an_attempt(seed):
     assert_allclose(result.x, 1, rtol=1e-4)
 
 
-def test_a_saturated_loss_is_not_stretched():
-    """A banded pseudo-Huber regression starts so far away that almost every residual is in the linear part.
-
-    With second-order=no, it takes about 500 rounds. The default must not stretch the directions that look flat there,
-    because it then keeps overshooting, and was still far from the minimum after 3,000 rounds.
-    """
+def test_a_saturated_loss_is_solved():
+    """A banded pseudo-Huber regression starts so far away that almost every residual is in the linear part."""
     random = np.random.default_rng(33008)
     dim = round(150 * (5000 / 150) ** random.random())  # 2,602
     rows = np.repeat(np.arange(4 * dim), 5)

@@ -53,8 +53,8 @@ SAMPLE += [900196, 900448]
 SAMPLE += [1900043]
 # An offset must not widen the range within which entries are snapped to zero.
 SAMPLE += [950091]
-# An early overshoot must not keep a flat direction from being stretched.
-SAMPLE += [830188]
+# Only the probes for flat directions reveal the error.
+SAMPLE += [830188, 560103, 560341]
 # A descent attempt follows the ray of an unbounded problem.
 SAMPLE += [FIRST_RAY_SEED + k for k in range(4)]
 # The name, the loss and its slope, as functions of the scores and the labels.
