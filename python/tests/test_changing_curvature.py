@@ -45,7 +45,7 @@ def test_a_user_defined_huber_loss_finds_labels_far_from_zero():
 
 
 @pytest.mark.parametrize("seed", [1, 4])
-def test_a_singular_minimum_is_reached(seed):
+def test_newton_steps_reach_a_singular_minimum(seed):
     random = np.random.default_rng(seed)
     best, weights = random.normal(size=160), 0.5 + random.random(160)
     parts = [lambda x, w=weights * (np.arange(160) % 4 == i): w * (x - best) ** 3 for i in range(4)]

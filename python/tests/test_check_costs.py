@@ -148,8 +148,8 @@ def test_a_fast_run_omits_probes_except_in_its_last_check():
 def test_a_repeated_check_finds_a_flat_direction():
     """The run is fast until only one flat direction is left, so an interim check must be repeated with all probes.
 
-    These should find that direction in the move since the previous check. The run then takes about 125 rounds.
-    A later check would cost 40 more, and the limit lies halfway between.
+    These should find that direction in the move since the previous check. The descent attempt that follows then uses it,
+    and the run takes about 160 rounds. It would otherwise take about 200, and the limit lies halfway between.
     """
     random = np.random.default_rng(0)
     flat, optimum = np.linalg.qr(random.normal(size=(600, 1)))[0], random.normal(size=600)
@@ -158,7 +158,7 @@ def test_a_repeated_check_finds_a_flat_direction():
         return v - 0.99 * flat @ (flat.T @ v)
 
     gradients = [lambda x, own=own: root(own * root(x - optimum)) for own in random.uniform(0.5, 2, (NODES, 600))]
-    assert points_of_run((gradients, optimum), np.zeros(600))[0].nit < 145
+    assert points_of_run((gradients, optimum), np.zeros(600))[0].nit < 180
 
 
 @pytest.mark.parametrize(

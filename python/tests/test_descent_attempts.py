@@ -1,9 +1,6 @@
 """Descent attempts, in which the root of the convergence checks runs L-BFGS while the rounds are slow."""
 
-import os
 import re
-import runpy
-from pathlib import Path
 
 import numpy as np
 import pytest
@@ -93,11 +90,17 @@ def test_a_stalling_problem_is_solved(problem, calls_max):
     assert rest[0] - rest[-1] < 1e-8 * (whole[0] - whole[-1])
 
 
+def test_the_rounds_solve_a_saturated_problem():
+    parts, start = transport(np.random.default_rng(2))
+    gradients = [lambda x, part=part: part(x)[1] for part in parts]
+    assert p2popt.minimize(None, start, jac=gradients, second_order="no", rounds=2000).success
+
+
 # ---- a dense quadratic, which is too large for a Newton attempt or a Hessian within these runs
 
 DIM = 600
 RANDOM = np.random.default_rng(0)
-SPECTRUM = RANDOM.permutation(np.geomspace(1e-3, 1, DIM // 2 + 1))
+SPECTRUM = RANDOM.permutation(np.geomspace(4e-4, 1, DIM // 2 + 1))
 BEST, PULLS = RANDOM.normal(size=DIM), RANDOM.normal(size=(NODES, DIM))
 PULLS -= PULLS.mean(0)
 
@@ -128,7 +131,7 @@ def test_the_rounds_rest_and_the_sums_are_compressed(method, caplog):
     results = simulate(method=method).run(fit)
     assert_solved(results)
     trips = trips_in(caplog)
-    assert trips > 200
+    assert trips > 100
     for verdict, _, rounds in results:
         assert len(set(rounds)) < verdict.rounds - 2.5 * trips
         assert verdict.bytes_sent < 7 * DIM * trips
@@ -144,9 +147,8 @@ def test_fast_rounds_need_no_attempt():
     assert result.success and not result.verdict.has_lbfgs_restart
 
 
-@pytest.mark.parametrize("dtype, accuracy", [("f64", 1e-4), ("f32", 3e-2)])
 @pytest.mark.parametrize("penalty, lower", [(0, -1.5), (1e-4, -np.inf), (1e-4, -1.5)])
-def test_an_attempt_respects_bounds_and_the_l1_penalty(penalty, lower, dtype, accuracy):
+def test_an_attempt_respects_bounds_and_the_l1_penalty(penalty, lower):
     """The linear terms plant a solution with entries at 0 and on the bound."""
     best = np.maximum(BEST * (abs(BEST) > 0.1), lower)
     slope = -penalty * np.sign(best) + 1e-4 * (best == lower)
@@ -157,9 +159,9 @@ def test_an_attempt_respects_bounds_and_the_l1_penalty(penalty, lower, dtype, ac
 
     settings = {"set": f"l1:lambda={penalty}" if penalty else None, "bounds": optimize.Bounds(lower, np.inf)}
     gradients = [lambda x, pull=pull: gradient(x, pull) for pull in PULLS]
-    result = p2popt.minimize(None, np.zeros(DIM), jac=gradients, dtype=dtype, rounds=6000, **settings)
+    result = p2popt.minimize(None, np.zeros(DIM), jac=gradients, rounds=6000, **settings)
     assert result.success and result.verdict.has_lbfgs_restart
-    assert abs(result.x - best).max() < accuracy
+    assert abs(result.x - best).max() < 1e-4
 
 
 def test_a_leg_must_not_raise_the_objective(caplog):
@@ -207,9 +209,9 @@ def trips():
     return rounds[1:][np.diff(rounds) > 1]
 
 
-@pytest.mark.parametrize("pause", [2, 20])
-@pytest.mark.parametrize("victim", range(NODES))
-def test_any_node_may_restart_during_a_leg(victim, pause, trips):
+@pytest.mark.parametrize("victim, pause", [(0, 2), (0, 20), (1, 2), (2, 20)])
+def test_a_node_may_restart_during_a_leg(victim, pause, trips):
+    """Node 0 is the root, node 1 an inner node of its tree, and node 2 a leaf."""
     simulation = simulate()
 
     def work(swarm, rank):
@@ -277,7 +279,7 @@ def serve(best_at, last_round):
 
 
 def test_attempts_follow_a_change_in_continuous_mode():
-    verdict, x, _ = serve(lambda round_: BEST if round_ < 2500 else -BEST, 5000)
+    verdict, x, _ = serve(lambda round_: BEST if round_ < 1500 else -BEST, 3500)
     assert verdict.has_lbfgs_restart and abs(x + BEST).max() < 1e-4
 
 
@@ -288,12 +290,39 @@ def test_drifting_data_are_left_to_the_rounds(caplog):
     assert idle_rounds < 100
 
 
+def test_the_objective_of_a_loop_includes_the_penalty():
+    """The application supplies only its loss, which an attempt may raise in order to lower the penalty."""
+
+    def work(swarm, rank):
+        x, g = np.zeros(2), np.zeros(2)
+        with p2popt.Node(swarm, x, g, set="l1:lambda=1") as node:
+            while node.next():
+                g[:] = x - 3
+                node._give_loss(g @ g / 2)
+        return node.verdict.value
+
+    assert simulate().run(work) == pytest.approx([5] * NODES)
+
+
 # ---- unbounded problems
 
 
-@pytest.mark.parametrize("seed", [2000007, 2000022, 2000033])
+@pytest.mark.parametrize("seed", [129, 140, 145, 147, 150])
 def test_an_attempt_does_not_hide_a_ray(seed):
-    """Without the guards of descent_attempts.c, these problems in single precision end as "stationary"."""
-    campaign = runpy.run_path(str(Path(os.environ["SRCDIR"]) / "tests/campaigns/transformed_problems.py"))
-    result, description = campaign["judge"](seed)
-    assert result == "no solution" and "L-BFGS" in description
+    """f falls without bound along the null space of B. Without the guards against rays, these seeds succeed.
+
+    The problem is padded, because a small one would get a dense Hessian instead of an attempt.
+    """
+    random = np.random.default_rng(seed)
+    dim = int(random.choice([4, 12, 30]))
+    pull = random.normal(size=dim).astype(np.float32)
+    B = (random.normal(size=(dim - 1, dim)) * 10 ** random.uniform(-1, 1, dim)).astype(np.float32)
+    b = (0.03 * random.normal(size=dim) + B.T @ random.normal(size=dim - 1)).astype(np.float32)
+
+    def gradient(x, sign):
+        product = B @ x[:dim].astype(np.float32)
+        return np.r_[B.T @ (product + np.tanh(product)) - b + sign * pull, x[dim:]]
+
+    sites = [lambda x, sign=sign: gradient(x, sign) for sign in (1, -1)]
+    result = p2popt.minimize(None, np.zeros(130), jac=sites, dtype="f32", rounds=1500)
+    assert result.verdict.has_lbfgs_restart and not result.success

@@ -115,7 +115,7 @@ def test_an_attempt_continues_while_it_descends():
 
 def test_an_unfinished_attempt_keeps_its_progress():
     """The round limit interrupts the attempt."""
-    (result, solution), (alone, _) = (hang_chain(rounds=300, second_order=allowed) for allowed in ("auto", "no"))
+    (result, solution), (alone, _) = (hang_chain(rounds=400, second_order=allowed) for allowed in ("auto", "no"))
     assert not result.success and result.verdict.has_newton_restart
     assert chain_energy(result.x) - chain_energy(solution) < (chain_energy(alone.x) - chain_energy(solution)) / 2
 

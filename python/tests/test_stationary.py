@@ -153,11 +153,12 @@ def test_a_short_step_continues_down_to_the_noise(campaign):
 def test_a_failed_attempt_is_followed_by_probes(second_order, caplog):
     """The Hessian is dense, so the sparse Newton attempt is refused and the stationarity test must probe instead.
 
-    A second evaluation at the result shows that it has done so.
+    A further evaluation at the result shows that it has done so. The result of a descent attempt has four in any case:
+    as a step, in its check, and at the start of the next restart cycle.
     """
     dim, random, points = 300, np.random.default_rng(0), []
     basis = np.linalg.qr(random.normal(size=(dim, dim)))[0]
-    hessian, best = basis * np.geomspace(0.003, 1, dim) @ basis.T, random.normal(size=dim)
+    hessian, best = basis * np.geomspace(0.0005, 1, dim) @ basis.T, random.normal(size=dim)
 
     def watched(x):
         points.append(x.copy())
@@ -168,7 +169,7 @@ def test_a_failed_attempt_is_followed_by_probes(second_order, caplog):
     result = p2popt.minimize(None, np.zeros(dim), jac=gradients, second_order=second_order, rounds=1000)
     assert result.verdict.outcome == "stationary"
     assert ("giving up a Newton attempt" in caplog.text) == (second_order == "auto")
-    assert sum(np.array_equal(x, result.x) for x in points) == (2 if second_order == "auto" else 1)
+    assert sum(np.array_equal(x, result.x) for x in points) == (5 if second_order == "auto" else 1)
 
 
 @pytest.mark.parametrize("tolerance", [1e-3, 1e-4, 1e-5])

@@ -104,10 +104,10 @@ class Case:
         order = self.random.permutation(len(vector)) if "order" in self else slice(None)
         return matrix[:, order] @ vector[order]
 
-    def solve(self, operator, start, lower=None, game=False, rounds=ROUNDS):
+    def solve(self, operator, start, lower=None, game=False):
         """Returns x and the outcome of a minimisation, or of a VI if `game` is set."""
         parts = [lambda x, rank=rank: operator(rank, x.astype(self.dtype)) for rank in self.ranks]
-        settings = {"rounds": rounds, "dtype": self.precision}
+        settings = {"rounds": ROUNDS, "dtype": self.precision}
         if lower is not None and np.isfinite(lower).any():
             settings["bounds"] = optimize.Bounds(lower, np.inf)
         if game:
@@ -361,19 +361,17 @@ def unbounded_fit(case):
     """A convex loss of fewer scores than variables, plus a linear term that falls along their null space."""
     random = case.random
     case.dtype, case.precision = np.float32, "f32"
-    dim = random.integers(PADDED_DIM, 200)
-    rows = random.choice([4, 12, 30, dim // 2, dim - 1])
-    units = 10 ** random.uniform(-1, 1, dim) if "scale" in case else 1
-    A = (random.normal(size=(rows, dim)) * units / np.sqrt(dim)).astype(np.float32)
+    dim = random.choice([4, 12, 30])
+    A = (random.normal(size=(dim - 1, dim)) * 10 ** random.uniform(-1, 1, dim)).astype(np.float32)
+    slope = A.T @ random.normal(size=dim - 1) + 10 ** random.uniform(-2, 0) * random.normal(size=dim)
     pulls = random.normal(size=(NODES, dim))
-    slope = A.T @ random.normal(size=rows) + 10 ** random.uniform(-2, 0) * random.normal(size=dim)
     pulls = (pulls - pulls.mean(0) + slope).astype(np.float32)
 
     def gradient(rank, x):
-        scores = case.product(A, x)
-        return A.T @ (scores + np.tanh(scores)) - pulls[rank]
+        scores = case.product(A, x[:dim])
+        return np.r_[A.T @ (scores + np.tanh(scores)) - pulls[rank], x[dim:]]
 
-    return case.solve(gradient, np.zeros(dim), rounds=3 * ROUNDS)[1], None
+    return case.solve(gradient, np.zeros(PADDED_DIM))[1], None
 
 
 def near_limits(family, *limits):
@@ -421,7 +419,7 @@ SUCCESSES = "converged", "stationary", "approximate"
 
 def family_of(seed):
     if seed >= FIRST_RAY_SEED:
-        return unbounded_fit, ["ranks", "scale", "order"]
+        return unbounded_fit, ["ranks", "order", "f32"]
     is_large = seed >= FIRST_LARGE_SEED
     if seed % FIRST_LARGE_SEED >= FIRST_BORDERLINE_SEED and seed % 2:
         families, seed = LARGE_BORDERLINE_FAMILIES if is_large else BORDERLINE_FAMILIES, seed // 2

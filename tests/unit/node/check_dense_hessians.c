@@ -2,7 +2,7 @@
 #include "core/base/arena.h"
 #include "core/base/clock.h"
 #include "core/base/sparse/sparse_lu.h"
-#include "core/node/checks/common/check_state.h"
+#include "core/node/checks/stopping/criteria.h"
 #include "core/swarm/round_limit.h"
 #include "swarms.h"
 
@@ -38,6 +38,7 @@ bool __real_p2pi_dense_spectrum(size_t n, const double *a, double *values, doubl
 bool __wrap_p2pi_dense_spectrum(size_t n, const double *a, double *values, double *vectors, bool wants_vectors);
 void __real_p2pi_attempt_begin_if_due(p2pi_checker *self);
 void __wrap_p2pi_attempt_begin_if_due(p2pi_checker *self);
+void __wrap_p2pi_descent_plan(p2pi_checker *self, const p2pi_assessment *a, p2pi_judgement *j);
 bool __real_p2pi_sparse_lu_factorise(p2pi_sparse_lu *self);
 bool __wrap_p2pi_sparse_lu_factorise(p2pi_sparse_lu *self);
 
@@ -46,6 +47,13 @@ __wrap_p2pi_attempt_begin_if_due(p2pi_checker *self)
 {
     if (allows_attempts)
         __real_p2pi_attempt_begin_if_due(self);
+}
+
+/* A descent attempt would solve the problem before it gets any matrix. */
+void
+__wrap_p2pi_descent_plan(p2pi_checker *self, const p2pi_assessment *a, p2pi_judgement *j)
+{
+    (void)self, (void)a, (void)j;
 }
 
 bool

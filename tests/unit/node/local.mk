@@ -71,7 +71,7 @@ check_dense_hessians_CPPFLAGS = $(unit_cppflags)
 check_dense_hessians_CFLAGS = $(unit_cflags)
 check_dense_hessians_LDADD = $(unit_ldadd)
 check_dense_hessians_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=p2pi_arena_try,--wrap=p2pi_dense_spectrum,--wrap=p2pi_outbox_packet \
-	-Wl,--wrap=p2pi_attempt_begin_if_due,--wrap=p2pi_sparse_lu_factorise
+	-Wl,--wrap=p2pi_attempt_begin_if_due,--wrap=p2pi_descent_plan,--wrap=p2pi_sparse_lu_factorise
 
 # These have a program of their own, so that they run under the sanitizers even where check_node would take too long.
 check_PROGRAMS += check_forgeries
