@@ -184,6 +184,15 @@ __wrap_p2pi_dual_retention_seconds(const p2pi_machine *self)
     return fmax(__real_p2pi_dual_retention_seconds(self), all.world != NULL ? self->node.values->connect_timeout : 0);
 }
 
+double __wrap_p2pi_seconds_to_resume(const p2pi_node_state *node);
+
+/* For the same reason, a site that is the first to restart from its checkpoint waits for connect-timeout. */
+double
+__wrap_p2pi_seconds_to_resume(const p2pi_node_state *node)
+{
+    return node->values->connect_timeout;
+}
+
 /* Tells the site's running neighbours that its key was removed or replaced. */
 static void
 change_key(size_t site, p2pi_link_event event)

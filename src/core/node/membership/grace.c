@@ -109,3 +109,10 @@ p2pi_seconds_to_return(const p2pi_node_state *node)
 
     return timeout + fmax(node->swarm->values.round_timeout, RECONNECT_SECONDS);
 }
+
+/* A return-timeout of 0, which launchers set, counts as unset, because no two nodes restart at the same instant. */
+double
+p2pi_seconds_to_resume(const p2pi_node_state *node)
+{
+    return p2pi_seconds_to_return(node) + (node->values->return_timeout == 0 ? P2PI_GRACE_MAX : 0);
+}

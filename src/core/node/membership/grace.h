@@ -35,5 +35,7 @@ double p2pi_grace_seconds_down(const p2pi_grace *self, size_t i);
 
 /** Returns how long the other nodes may wait for this one: return-timeout, and some time to reconnect. */
 double p2pi_seconds_to_return(const p2pi_node_state *node);
+/** Returns how long a starting node waits for its neighbours before it suspects that they have finished. */
+double p2pi_seconds_to_resume(const p2pi_node_state *node);
 
 #endif
