@@ -116,6 +116,7 @@ typedef struct {
     size_t nodes;
     p2p_view prices, warm_start;
     int defers_checks;
+    double negligible_use, negligible_price;
 } p2p_conclusion;
 typedef struct {
     size_t size;

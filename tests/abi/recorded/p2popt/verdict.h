@@ -91,6 +91,7 @@ typedef struct {
     uint64_t has_newton_restart;
     uint64_t had_standby;
     uint64_t skipped_gradients, clipped_gradients;
+    uint64_t has_lbfgs_restart;
 } p2p_verdict;
 P2P_API const char *p2p_outcome_name(p2p_outcome outcome);
 P2P_API int p2p_verdict_is_success(const p2p_verdict *self, size_t allowed_missing);

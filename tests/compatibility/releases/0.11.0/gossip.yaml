@@ -10,11 +10,11 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "fFcO<QM}qr.I1CKPJ&MVzU+GR![Zehnrpef}MKZ2"
-    signing-key: "eFbP/.r$Wz]8.?::wQ7GqF*S+i9JlvlFe1okp$Vx"
+    key: "9WDk<iz])yrbfnCT]Il?Vb@lttbd2)&mQ6{-c<GZ"
+    signing-key: "F=Bg*z/Kn]0JoP2^RDget5Qo{-+N>NQF0sKyvQ6r"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "UMNcNT*SVqy5AHGQriIG}Bk@rU59cA1*qenxxySD"
-    signing-key: ".h@Wf?6QtV^g{wAr9D>N.?F9Z1kBT&v6lmP)Z<&4"
+    key: "o6ueorHvFncZx[4L:{QOHtuR@7&NVZ1*-y/S9#qq"
+    signing-key: "2NBGSAcUXg:1>7fxiXeRL&?p0++{!uPW1E.T==yd"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "RfyI$.1<dCvQo.?n[hWRM6VE0df7BZZRWw}*}Y)G"
-    signing-key: ")Py@qtCCA53!suZ!t27mGiT$OY5]Xmb84c8aulmy"
+    key: "W7^W[)x.j6YOXpn04kBYh%*f<fMNF#IC*0)g}xCE"
+    signing-key: "fG9#9U&$3Z8+>0Hv.bLi:sf5aVkb{<VuDq6npyJY"

@@ -12,8 +12,8 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: ".!w%iq[ZhPyjXA6loHg:6#$dv*Czv5Czb@(>>b/w"
-    signing-key: "/O&g*jSq@N6Ucb{s*6.^a0VN[h$(c?M?RNK-/55J"
+    key: "K9N*OED05jP:Z@gi6)&zsqf72dHzNKh.0r(EjD-<"
+    signing-key: "9Rl-}*JU9mRW!1[&lw[)YAkO7oL9}0ZUn^%}Ye@E"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "N&D*nb<c5(1P43ucj:9J)yp.!5?-:Or-40s7?A7X"
-    signing-key: "1i&[nF(g{sCR^YaiOQh^I%aS[^*IrGLY8Za<Ip[V"
+    key: ">@dM9Xk*Ap{+hE*-CX(iTh#UMR-x/JA4KU8S(6<f"
+    signing-key: "nsWPeRTsOp@HMhi)iaq@D1DElBtSOWJY>p1%9VSv"

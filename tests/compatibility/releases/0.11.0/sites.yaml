@@ -19,11 +19,11 @@ columns: |2
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "m.QDxD&6oVt[^Tvpdd7FY^J?DeN8F&=Sw4KZ04M]"
-    signing-key: "M.)f.B[N&YyF*S$Nb?w05j.gE-AM/[:jo^Mc]S%j"
+    key: "6!dFdKk1(nb]<Ds)KMp}dlq}dujdcmo@9B*68CNe"
+    signing-key: "3BOvT{hdHlnaNBmPU&lQ=EM<.uuW7@a.i6qxLOR@"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "ESMUxy%^-tidz0<Gk]sT]s1p)Id}K9KCxZ2comI@"
-    signing-key: "jNBSajcWd2HWI=8psUs2^?eqSSda&J+=6%bmz<4v"
+    key: "xR4:a%hWsY1f+z-0xnnOu#*#XYj(e]}kP=uzqFUc"
+    signing-key: "ylOc}U$SvdBrqV%aKR]%Jj*bK{:uS.0/qsgg>9ih"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "Wzh$TN({Em<tNfDG3u%qhbb#G{=H47aU^hzMY$c/"
-    signing-key: "Z^[@sFo5}qVCraehw<x{ctljTVFZ!5vx(KrUJa(@"
+    key: "uO-#ebx?zu-?Ussy/li/5N<Mmz[OT0>qv@yghQDa"
+    signing-key: "ZA}PXEsHu^ds=iJy]v[rZWfpU70O6bicE?]l:vBr"
