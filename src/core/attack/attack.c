@@ -370,7 +370,7 @@ static const p2p_option factor_options[] = {
     { "factor", P2P_OPT_REAL, "1e12", "0", "1e100", "factor by which L is multiplied", AMOUNT }, { .key = NULL }
 };
 static const p2p_option post_options[] = { { "kind", P2P_OPT_CHOICE, "hide",
-                                             "hide|noise|split|nan|short|long|model|object|silent", NULL,
+                                             "hide|noise|split|nan|short|long|model|object|silent|anchor", NULL,
                                              "type of forgery", NUMBER },
                                            { .key = NULL } };
 

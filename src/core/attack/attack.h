@@ -65,7 +65,8 @@ enum {
     P2PI_FORGE_LONG,
     P2PI_FORGE_MODEL,
     P2PI_FORGE_OBJECT,
-    P2PI_FORGE_SILENT
+    P2PI_FORGE_SILENT,
+    P2PI_FORGE_ANCHOR
 };
 
 /** Entry i of the list of attacks, or NULL after the last one. */
