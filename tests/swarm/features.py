@@ -129,7 +129,7 @@ def byzantine_peers(problem):
     """The same attack must ruin a run without the defence."""
     options, attack = PROBLEMS[problem], f"--byzantine sign-flip@{NODES - 1}"
     if problem == VI:
-        assert "unrelated operators" in simulate(f"{options} --max-byzantine 1")["error"]
+        assert "unrelated operators or parts of one: nothing can" in simulate(f"{options} --max-byzantine 1")["error"]
         write_operators(NODES)
         options = "--problem affine-game --data operators.csv"
     assert simulate(f"{options} {attack}")["gap"] > MAX_ERROR["A"]

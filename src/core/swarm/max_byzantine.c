@@ -78,8 +78,8 @@ p2pi_max_byzantine_refuse_game(const p2pi_description *v, bool names_method)
     if (v->max_byzantine == 0 || names_method)
         return P2P_OK;
     return p2p_fail(P2P_ENOTSUP, "`max-byzantine` cannot protect a variational inequality whose nodes have unrelated "
-                                 "operators: one attacker can make the result worse than the initial point; remove "
-                                 "`max-byzantine`, or accept the risk by naming a `method`");
+                                 "operators or parts of one: nothing can, because no node can check another's part; "
+                                 "remove `max-byzantine`, or accept the risk by naming a `method`");
 }
 
 p2p_status
