@@ -36,7 +36,9 @@ class Verdict:
     start_value: float  #: the same at the initial point, for a user-defined problem with minibatches
     proof: str | None  #: with `max_byzantine`, "given" if the error limit is met, or why not ("above-limit" ...)
     covered: tuple[int, ...]  #: with `max_byzantine`, the ranks whose data `figure` covers
-    excluded: tuple[int, ...]  #: the ranks that such a certificate leaves out, which need not be attackers
+    excluded: tuple[int, ...]  #: the ranks that the certificate or the refit leaves out, which may be honest
+    influence: tuple[float, ...]  #: with `max_byzantine`, how far each site pulls the pooled fit; about 1 if IID
+    influential_site: int | None  #: the rank with the largest influence if that exceeds 5; check its data
     rounds: int  #: completed rounds of the reporting node
     gradients: int  #: its evaluations of the gradient or operator, including those for convergence checks
     bytes_sent: int  #: by that node to all its neighbours, including framing and encryption
@@ -66,6 +68,7 @@ def verdict_of(v: Any, missing: Iterable[int], tolerated: int = 0) -> Verdict:
     shows_drift = v.motion == lib.P2P_MOTION_DRIFT and not lib.p2p_verdict_has_posts(v)
     figures = v.movement if shows_drift else v.figure, v.tolerance, v.duality_gap
     growing = tuple(v.growing[0 : v.growing_count])
+    influential = lib.p2p_verdict_influential_site(v)
     return Verdict(
         *words,
         *figures,
@@ -81,6 +84,8 @@ def verdict_of(v: Any, missing: Iterable[int], tolerated: int = 0) -> Verdict:
         text(lib.p2p_proof_name(v.proof)) if v.proof else None,
         tuple(rank for rank in range(v.sites) if lib.p2p_verdict_covers(v, rank)),
         tuple(rank for rank in range(v.sites) if lib.p2p_verdict_excludes(v, rank)),
+        tuple(v.influence[0 : v.influence_count]),
+        influential if influential >= 0 else None,
         v.rounds,
         v.gradients,
         v.bytes_sent,

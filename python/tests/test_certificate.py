@@ -195,6 +195,7 @@ def test_a_saved_model_records_what_its_bound_covers(tmp_path):
         "proof": "given",
         "covered": [0, 1, 2, 4],
         "excluded": [3],
+        "influence": list(result.verdict.influence),
     }
 
 

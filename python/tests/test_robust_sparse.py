@@ -6,6 +6,8 @@ import pytest
 import p2popt
 
 TORUS = {"max_byzantine": 1, "topology": "torus"}
+# These short steps leave so much error that a refit gains more than it risks.
+NEEDS_REFIT = TORUS | {"method": "robust-choco:step=auto*0.01"}
 ANY_OUTCOME = pytest.mark.filterwarnings("ignore::p2popt.ToleranceWarning")
 
 
@@ -32,7 +34,9 @@ def test_the_rounds_alone_fit_raw_units():
 @pytest.mark.parametrize("dtype", ["f64", "f32"])
 def test_an_active_bound(dtype):
     sites, bounds = raw_sites(), [(None, None)] * 3 + [(0, 1)]
-    result = p2popt.minimize(None, np.zeros(4), jac=gradients(sites), bounds=bounds, rounds=100, dtype=dtype, **TORUS)
+    result = p2popt.minimize(
+        None, np.zeros(4), jac=gradients(sites), bounds=bounds, rounds=100, dtype=dtype, **NEEDS_REFIT
+    )
     assert result.success and result.x[3] == 0
     assert result.x[:3] == pytest.approx(pooled_fit([(a[:, :3], y) for a, y in sites]), rel=0.01)
 
@@ -54,7 +58,7 @@ def test_application_driven_loops_end_with_the_refitted_model():
         return x, node.verdict.proof
 
     jac = gradients(sites := raw_sites())
-    with p2popt.simulate(9, rounds=60, tolerance=1, **TORUS) as sim:
+    with p2popt.simulate(9, rounds=60, tolerance=1, **NEEDS_REFIT) as sim:
         for x, proof in sim.run(loop):
             assert proof == "given" and x == pytest.approx(pooled_fit(sites), rel=1e-4)
 
@@ -72,7 +76,7 @@ def test_a_table_agrees_with_an_ordinary_run(problem, batch):
     random = np.random.default_rng(0)
     X = random.normal(size=(900, 4))
     y = 1.0 * (X @ [2, -2, 0, 0] + random.logistic(size=len(X)) > 0)
-    result = p2popt.solve(X, y, problem, 9, rounds=300, batch=batch, **TORUS)
+    result = p2popt.solve(X, y, problem, 9, rounds=300, batch=batch, **(TORUS if batch else NEEDS_REFIT))
     assert result.verdict.proof == "given"
     assert result.x == pytest.approx(p2popt.solve(X, y, problem).x, rel=0.05, abs=0.07 if batch else 0.01)
 

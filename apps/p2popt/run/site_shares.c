@@ -22,17 +22,36 @@ print_heading(const site_shares *self)
 }
 
 /* The verdict knows only the ranks of the sites. */
-static void
-print_uncovered_names(const site_shares *self, const p2p_verdict *verdict)
+static const char *
+name_of(const site_shares *self, size_t rank)
 {
-    for (uint32_t rank = 0; rank < verdict->sites; rank++) {
-        const char *name = p2p_swarm_node_name(self->swarm, rank);
+    const char *name = p2p_swarm_node_name(self->swarm, rank);
 
-        if (name == NULL && self->names != NULL)
-            name = self->names[rank];
-        if (name != NULL && p2p_verdict_excludes(verdict, rank))
-            summary_field("Excluded", "site %u is \"%s\"", (unsigned)rank, name);
-    }
+    return name == NULL && self->names != NULL ? self->names[rank] : name;
+}
+
+static void
+print_excluded_names(const site_shares *self, const p2p_verdict *verdict)
+{
+    for (uint32_t rank = 0; rank < verdict->sites; rank++)
+        if (name_of(self, rank) != NULL && p2p_verdict_excludes(verdict, rank))
+            summary_field("Excluded", "site %u is \"%s\"", (unsigned)rank, name_of(self, rank));
+}
+
+/* An honest site with unusual data also stands out, so this only asks for a check. A simulated attacker needs none. */
+static void
+print_influential_site(const site_shares *self, const p2p_verdict *verdict)
+{
+    const int rank = p2p_verdict_influential_site(verdict);
+
+    if (rank < 0 || (self->attackers != NULL && self->attackers[rank]))
+        return;
+    summary_begin_field("Influence");
+    printf("site %d", rank);
+    if (name_of(self, (size_t)rank) != NULL)
+        printf(" (\"%s\")", name_of(self, (size_t)rank));
+    printf(" stands out with %.3g, where 1 is typical; check its labels and units, though it may just differ\n",
+           verdict->influence[rank]);
 }
 
 static bool
@@ -81,7 +100,8 @@ site_shares_print(const site_shares *self, const p2p_verdict *verdict)
 
     if (robust || self->attack != NULL)
         print_heading(self);
-    print_uncovered_names(self, verdict);
+    print_excluded_names(self, verdict);
+    print_influential_site(self, verdict);
     print_advice(self, verdict);
 }
 

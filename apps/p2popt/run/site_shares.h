@@ -18,7 +18,7 @@ typedef struct {
 } site_shares;
 
 /**
- * Print the aggregator, the attack, the names of uncovered sites, and advice. The mean without an attack prints
+ * Print the aggregator, the attack, the excluded and influential sites, and advice. The mean without an attack prints
  * nothing.
  */
 void site_shares_print(const site_shares *self, const p2p_verdict *verdict);

@@ -249,8 +249,10 @@ P2P_API int p2p_verdict_has_posts(const p2p_verdict *self);
 
 /** Return 1 if the certificate of a robust run covers site `rank`. Ranks from P2P_COVERED_MAX upwards give 0. */
 P2P_API int p2p_verdict_covers(const p2p_verdict *self, size_t rank);
-/** Return 1 if the run has a certificate, whether or not it meets the tolerance, that leaves out site `rank`. */
+/** Return 1 if the run has a certificate, even one above the tolerance, and it or the refit leaves out site `rank`. */
 P2P_API int p2p_verdict_excludes(const p2p_verdict *self, size_t rank);
+/** Return the site with the largest influence if that is unusually large, and otherwise -1. */
+P2P_API int p2p_verdict_influential_site(const p2p_verdict *self);
 
 /**
  * Return 1 if the swarm's result stands although `failed` nodes have ended with `status`. This holds for up to

@@ -91,11 +91,7 @@ p2pi_subspace_search_begin(p2pi_subspace_search *self, p2p_view start)
 static set_error
 error_record(const p2pi_all_stats *all, const p2pi_site_subset *set)
 {
-    set_error result = { set->omitted, set->error };
-
-    for (size_t site = 0; site < all->sites; site++)
-        result.omitted |= (p2pi_site_mask)(all->all_stats[site] == NULL) << site;
-    return result;
+    return (set_error){ set->omitted | p2pi_missing_sites(all), set->error };
 }
 
 /* Save the errors of the sets, so that extrapolate can compare the last level with them. */

@@ -310,7 +310,7 @@ static json_t *
 verdict_json(const p2p_training *t)
 {
     const p2p_verdict *v = t->verdict;
-    json_t *object, *covered, *excluded;
+    json_t *object, *covered, *excluded, *influence;
 
     if (v == NULL || t->end == P2P_END_FAILED)
         return json_null();
@@ -326,14 +326,19 @@ verdict_json(const p2p_training *t)
         return object;
     covered = json_array();
     excluded = json_array();
-    for (size_t rank = 0; rank < t->nodes; rank++)
+    influence = json_array();
+    for (size_t rank = 0; rank < t->nodes; rank++) {
         if (p2p_verdict_covers(v, rank))
             json_array_append_new(covered, json_integer((json_int_t)rank));
-        else if (p2p_verdict_excludes(v, rank))
+        if (p2p_verdict_excludes(v, rank))
             json_array_append_new(excluded, json_integer((json_int_t)rank));
+        if (v->size >= P2PI_SIZE_WITH(p2p_verdict, influence) && rank < v->influence_count)
+            json_array_append_new(influence, json_number(v->influence[rank]));
+    }
     json_object_update_new(object, json_pack("{s:o, s:s, s:o}", "tolerance", json_number(v->tolerance), "proof",
                                              p2p_proof_name(v->proof), "covered", covered));
     json_object_set_new(object, "excluded", excluded);
+    json_object_set_new(object, "influence", influence);
     return object;
 }
 
