@@ -2,7 +2,7 @@
 # Runs the bench programs of a build folder, prints a table and writes results.json beside them.
 # Usage: run-bench.sh [--quick] [PART...], in the build folder. With --quick, the sizes are tiny and the numbers useless.
 usual='engine sim overlap compressors alternatives memory aggregators gradients kernels'
-others='advice calls coarse convergence faults floods gossip language large link networks overhead peers regression restart robust robust-cost robust-sgd sgd sizes smooth strangers torch worst'
+others='advice calls coarse convergence faults floods gossip language large link networks overhead peers poisoned regression restart robust robust-cost robust-sgd sgd sizes smooth strangers torch worst'
 tree=$(cd "$(dirname "$0")/../.." && pwd)
 quick=
 [ "${1-}" != --quick ] || { quick=$1 && shift; }
@@ -57,6 +57,7 @@ measure() {
     peers) python_bench network/peers.py ${quick:+--entries 1000 --turns 1 --rounds 2} && bench/cipher_bench ;;
     regression) python_bench problems/large_regression.py ./p2popt ${quick:+4000} ;;
     restart) python_bench problems/sizes_restart.py ${quick:+300} ;;
+    poisoned) python_bench robust/poisoned_sites.py ./p2popt $quick ;;
     robust) python_bench robust/robust_rules.py $quick ;;
     robust-cost) python_bench robust/robust_rules.py --cost $quick ;;
     robust-sgd) python_bench robust/robust_sgd.py ./p2popt $quick ;;

@@ -6,7 +6,8 @@ the median and range of five seeds. "one length" is the same run without a preco
 --random draws scaled and raw data sets, user-defined problems with and without bounds, shared games, and neural
 networks. Attackers forge both their vectors and their final statistics. The error is measured on the pooled honest
 rows, and the outcome is the verdict of the honest nodes. It needs scipy. With --large, it draws
-unconstrained convex problems with 130 to 2000 parameters instead; see large_attack.py.
+unconstrained convex problems with 130 to 2000 parameters instead; see large_attack.py. With --anchor, the attackers of
+regressions and user-defined problems bias the rounds, and then forge statistics with which a refit gains nothing.
 
 --steep measures the harm of a site that forges nothing, but whose steep loss makes the final refit follow it. It fails
 if the error that a run reports is below the true one. A run without an option includes this table.
@@ -113,12 +114,12 @@ def attack_options(name, attackers):
     return ["--byzantine", f"{name}@{','.join(map(str, attackers))}"] if attackers else []
 
 
-def run_built_in(problem, seed, folder, attack, settings):
+def run_built_in(problem, seed, folder, attack, settings, anchors=False):
     """Return the outcome and the rounds, and leave the model in folder/out.
 
     The tool ignores the attackers' verdicts. Its exit status is not used, because it may rest on the true error.
     """
-    forgery = f"{attack}+false-post:kind={FALSE_POSTS[variant_of(seed) - 1]}"
+    forgery = f"{attack}+false-post:kind={'anchor' if anchors else FALSE_POSTS[variant_of(seed) - 1]}"
     options = [f"--{key}={value}" for key, value in settings.items()]
     _, result = run(*options, *attack_options(forgery, problem.attackers), "-o", folder / "out", "--force")
     if result.get("end") not in ("rounds", "tolerance"):
@@ -205,7 +206,7 @@ class Table:
 def run_table(seed, args, folder, scale):
     table = Table(seed, args)
     settings = table.write(folder, scale) | {"problem": "logistic" if table.is_logistic else "least-squares"}
-    outcome, rounds = run_built_in(table, seed, folder, "worst", settings_of(table, args) | settings)
+    outcome, rounds = run_built_in(table, seed, folder, "worst", settings_of(table, args) | settings, args.anchor)
     if outcome == "ended":
         return table, outcome, rounds, np.inf
     model = json.loads((folder / "out/model.json").read_text())
@@ -227,23 +228,27 @@ def run_network(seed, args, folder):
     return table, outcome, rounds, table.error(scores[:, 1] - scores[:, 0], table.fit(table.a))
 
 
-def pushing_site(table, best, rank):
-    """Push away from the honest optimum. Once asked for the final loss, report the site's true statistics."""
+def pushing_site(table, best, rank, anchors):
+    """Push away from the honest optimum. Once asked for the final loss, report the site's true statistics.
+
+    A site that anchors reports a steep loss instead, whose minimum is the model that it has just biased.
+    """
     moments, true = table.a.T * table.row_weights() @ table.a, table.functions(rank)
-    has_begun = is_hiding = False
+    has_begun, final = False, None
 
     def callback(x):
         nonlocal has_begun
         has_begun = True
 
     def fun(x):
-        nonlocal is_hiding
-        is_hiding = has_begun
-        return true["fun"](x)
+        nonlocal final
+        if has_begun and final is None:
+            final = x.copy()
+        return jac(x) @ (x - final) / 2 if anchors and final is not None else true["fun"](x)
 
     def jac(x):
-        if is_hiding:
-            return true["jac"](x)
+        if final is not None:
+            return 1000 * moments @ (x - final) if anchors else true["jac"](x)
         return -100 * moments @ (x - best) / np.sqrt((x - best) @ moments @ (x - best) + 1e-300)
 
     return dict(fun=fun, jac=jac, callback=callback)
@@ -270,8 +275,8 @@ def precise_site(table, best, upper, rank, seed):
     )
 
 
-def has_precise_site(seed):
-    return KINDS[seed % len(KINDS)] in ("user-defined", "with bounds") and variant_of(seed) == 3
+def has_precise_site(seed, args):
+    return KINDS[seed % len(KINDS)] in ("user-defined", "with bounds") and variant_of(seed) == 3 and not args.anchor
 
 
 def run_program(seed, args, has_bounds):
@@ -291,11 +296,11 @@ def run_program(seed, args, has_bounds):
     def node(swarm, rank):
         if rank not in table.attackers:
             functions = table.functions(rank)
-        elif has_precise_site(seed):
+        elif has_precise_site(seed, args):
             functions = precise_site(table, best, upper, rank, seed)
         else:
-            functions = pushing_site(table, best, rank)
-        if variant_of(seed) % 2 == 0:
+            functions = pushing_site(table, best, rank, args.anchor)
+        if variant_of(seed) % 2 == 0 and not args.anchor:
             functions["fun"] = None
         try:
             return p2popt.minimize(x0=0 * best, swarm=swarm, bounds=[(None, most) for most in upper], **functions)
@@ -391,7 +396,7 @@ def random_problems(args, folder, count, first=0):
             kind, problem, outcome, rounds, error = run_large(seed, args, folder)
         else:
             problem, outcome, rounds, error = solvers[seed % len(KINDS)](seed)
-            kind = PRECISE_SITE if problem.attackers and has_precise_site(seed) else kind
+            kind = PRECISE_SITE if problem.attackers and has_precise_site(seed, args) else kind
         row = dict(seed=seed, kind=kind)
         row |= dict(outcome=outcome, error=float(f"{error:.3g}"), rounds=rounds, f=problem.f)
         row |= dict(attackers=problem.attackers, cpu=round(sum(os.times()[:4]) - began, 1), problem=str(problem))
@@ -527,6 +532,7 @@ def parse_arguments():
     option("--sparse", action="store_true", help="use a random graph of degree 2 f + 2 instead of the complete one")
     option("--sites", nargs=2, type=int, metavar=("MIN", "MAX"), help="default: 4 to 9, or 10 to 14 with --sparse")
     option("--kind", action="append", choices=KINDS, help="skip the seeds of other kinds")
+    option("--anchor", action="store_true", help="use the attack that is tailored to the rule of the final refit")
     option("--honest", action="store_true", help="run without attackers")
     option("--set", action="append", default=[], metavar="KEY=VALUE", help="a further setting of p2popt-swarm(5)")
     return parser.parse_args()
