@@ -47,16 +47,15 @@ static outcome said; /* only its log is used */
 static int (*meddle)(message *l);
 
 static void
-describe_sites(const char *topology, const char *scale)
+describe_run(const char *topology, const char *scale, const char *method, const char *rounds)
 {
     for (int i = 0; i < OFFICE_NODES; i++) {
         char data[96];
 
         snprintf(data, sizeof data, "data=csv:" OPTIONS "%s:%d.csv", scale, i);
         write_text(strrchr(data, ':') + 1, tables[i]);
-        swarms[i] =
-            swarm_of(3, (const char *[]){ data, topology, "shard=own", ("problem=" PROBLEM), "method=nids:step=0.04",
-                                          "compressor=identity", "rounds=1000", "connect-timeout=60", NULL });
+        swarms[i] = swarm_of(3, (const char *[]){ data, topology, "shard=own", ("problem=" PROBLEM), method,
+                                                  "compressor=identity", rounds, "connect-timeout=60", NULL });
         ck_ok(p2pi_swarm_layout(swarms[i]));
     }
     ck_ok(office_open(&office, swarms[0]));
@@ -64,6 +63,12 @@ describe_sites(const char *topology, const char *scale)
     office.user = &said;
     said.log[0] = '\0';
     meddle = NULL;
+}
+
+static void
+describe_sites(const char *topology, const char *scale)
+{
+    describe_run(topology, scale, "method=nids:step=0.04", "rounds=1000");
 }
 
 static void
@@ -288,13 +293,9 @@ END_TEST
 /* In continuous mode, all sites reload doses that are 20 times as large, while a logger is writing the next row. */
 START_TEST(a_common_change_blames_no_site)
 {
-    describe_sites("topology=path", "standard");
-    for (int rank = 0; rank < OFFICE_NODES; rank++) {
-        ck_ok(p2p_swarm_set(swarms[rank], "rounds", "never"));
-        ck_ok(p2p_swarm_set(swarms[rank], "method", "acold"));
-        ck_ok(p2pi_swarm_layout(swarms[rank]));
+    describe_run("topology=path", "standard", "method=acold", "rounds=never");
+    for (int rank = 0; rank < OFFICE_NODES; rank++)
         write_doses(rank, 1, "");
-    }
     start_all();
     run_to(20);
     for (uint32_t rank = 0; rank < OFFICE_NODES; rank++)
