@@ -516,6 +516,8 @@ watch_drift(p2pi_josephy_newton *self, double step)
 static double
 relative_error(const p2pi_josephy_newton *self, const double *point, double residual, double remaining)
 {
+    if (self->first_residual == 0) /* there was nothing to gain */
+        return INFINITY;
     return fmin(remaining / distance(self, point, self->first), residual / self->first_residual / (GAIN * GAIN));
 }
 
@@ -630,6 +632,17 @@ has_run_away(const p2pi_josephy_newton *self)
 }
 
 /*
+ * Returns true if the attempt of a variational inequality began with a residual of exactly 0, as it can after a
+ * restart at the solution. Rounding may still hide a force along a flat direction, so the attempt takes a single
+ * step, whose length decides. Test: seed 642 of tests/simulation/regressions.sh.
+ */
+static bool
+began_without_residual(const p2pi_josephy_newton *self)
+{
+    return !is_minimisation(self) && self->first_residual == 0;
+}
+
+/*
  * An attempt that begins at the noise floor has no distance to gain on. If even its longest step is within the noise,
  * no error was hidden. A minimisation has the stationarity test for this case.
  * Test: test_a_vi_stops_at_the_noise_of_any_node.
@@ -638,9 +651,9 @@ static bool
 stays_within_noise(const p2pi_josephy_newton *self)
 {
     const double largest = fmax(self->longest_step, fmax(self->first_residual, self->residual));
+    const bool has_tried = began_without_residual(self) || self->idle_steps >= IDLE_STEPS_MAX;
 
-    return !is_minimisation(self) && self->idle_steps >= IDLE_STEPS_MAX &&
-           largest <= p2pi_josephy_newton_rounding(self);
+    return !is_minimisation(self) && has_tried && largest <= p2pi_josephy_newton_rounding(self);
 }
 
 /* Without a solution, the residual may fall, but the steps do not shrink. */
@@ -814,9 +827,9 @@ next_state(p2pi_josephy_newton *self)
     const bool is_exhausted =
         is_gradient_step || self->steps >= self->mark.step + PATIENCE || self->idle_steps >= IDLE_STEPS_MAX;
     const bool is_finished = had_vanished && has_converged(self) && !is_rough(self);
-    const bool has_ended = is_finished || is_exhausted || !(self->residual > 0);
+    const bool needs_no_step = began_without_residual(self) ? self->steps > 0 : !(self->residual > 0);
 
-    if (has_ended)
+    if (is_finished || is_exhausted || needs_no_step)
         return has_converged(self) ? P2PI_HAS_CONVERGED : P2PI_HAS_FAILED;
     return next_request(self, is_stale, was_trial);
 }

@@ -259,6 +259,9 @@ take_sample(p2pi_valley_test *self, const double *f)
  * do, the damping rises to the error of the linear model per unit step. If the steps lead back to x, they resolve
  * the direction, so samples are needed only if the attempt itself has estimated a large error.
  * Test: seed 646643 of tests/campaigns/transformed_problems.py.
+ *
+ * If they end within the rounding errors of x, no direction is left to sample: all samples would repeat the rounding
+ * error of F(x), which would look like a force without noise. Test: seed 1829 of tests/simulation/regressions.sh.
  */
 static void
 corrector_step(p2pi_valley_test *self)
@@ -278,8 +281,9 @@ corrector_step(p2pi_valley_test *self)
         attempt->damping = fmin(residual / step, 1);
     const double length = p2pi_josephy_newton_full_step(attempt, attempt->damping) ? set_direction(self, self->x) : 0;
     const bool is_back = length <= self->span / LENGTH_RANGE;
+    const bool is_resolved = attempt->error <= allowed_error(self) || length <= p2pi_josephy_newton_rounding(attempt);
 
-    if (length == 0 || (is_back && attempt->error <= allowed_error(self)) || length > LENGTH_RANGE * self->span)
+    if (length == 0 || (is_back && is_resolved) || length > LENGTH_RANGE * self->span)
         finish(self, P2PI_HAS_CONVERGED);
     else if (is_back || is_on_floor || self->corrections == CORRECTIONS_MAX)
         take_sample(self, self->f);
