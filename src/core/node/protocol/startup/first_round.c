@@ -147,7 +147,11 @@ p2pi_first_round_begin(p2pi_machine *self, bool joining)
     open_edges(self, joining);
     p2pi_edge_events_update_weights(self);
     p2pi_rounds_provide_buffers(self);
-    for (size_t i = 0; joining && i < node->near.degree; i++)
+    /*
+     * Invite the absent neighbours now rather than at the next tick. A node that resumes must do so too, because an
+     * edge that was down in the checkpoints of both ends has no joining end. Test: "restarts 1426" in regressions.sh.
+     */
+    for (size_t i = 0; (joining || self->resumed.round > 0) && i < node->near.degree; i++)
         if (p2pi_handshake_is_done(self->handshake, i))
             p2pi_members_invite(self->members, i);
     p2pi_health_record_round(self->health_record);
