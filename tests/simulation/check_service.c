@@ -397,6 +397,40 @@ START_TEST(a_successor_uses_the_rows_that_were_tested)
 }
 END_TEST
 
+/* What a logger appends: a row, a half-written row, a row with a gap, and a row with an unfinished quoted cell. */
+static const char *const appended[] = { "1,2,3,4\n", "1,2,3,4\n5,", "1,,3,4\n", "1,2,3,\"4\n" };
+
+static void
+append_before_second_pass(void *user, const char *path, int pass, double fraction)
+{
+    const char **text = user;
+
+    if (pass != 2 || fraction > 0)
+        return;
+    FILE *file = fopen(path, "a");
+
+    ck_assert(file != NULL && fputs(*text, file) >= 0 && fclose(file) == 0);
+    *text = NULL;
+}
+
+/* The reload uses the rows that were complete in its first pass, whatever has been appended since then. */
+START_TEST(a_file_may_grow_during_a_reload)
+{
+    const char *text = appended[_i];
+
+    found(3, with_seats);
+    table_draw(&sites.sites[1].table, &sites.random);
+    p2p_reading_observe(append_before_second_pass, &text);
+    ck_ok(try_table(1, &sites.sites[1].table));
+    p2p_reading_observe(NULL, NULL);
+    ck_assert_ptr_null(text);
+    sites.sites[1].keeps_file = true;
+    restart(SITE_1);
+    ck_ok(service_reach_optimum(&sites, SOON));
+    check_rows(0, 1);
+}
+END_TEST
+
 /* The rows are validated against the old column statistics, but deleting the state files forces a new founding. */
 START_TEST(tested_rows_follow_a_new_pooling)
 {
@@ -879,6 +913,7 @@ main(void)
     tcase_add_loop_test(tc, a_stop_between_two_sessions_reaches_all_nodes, 0, 2);
     tcase_add_test(tc, a_new_session_without_memory_ends_the_node);
     tcase_add_test(tc, a_successor_uses_the_rows_that_were_tested);
+    tcase_add_loop_test(tc, a_file_may_grow_during_a_reload, 0, COUNT(appended));
     tcase_add_test(tc, tested_rows_follow_a_new_pooling);
     tcase_add_loop_test(tc, a_founding_waits_for_a_corrected_table, 0, 12);
     tcase_add_loop_test(tc, a_founding_waits_for_a_corrected_label, 0, 3 * COUNT(wrong_labels));

@@ -89,7 +89,8 @@ fill_row(void *user, const p2pi_record *record)
         add_label(f->data, &row);
     if (f->place[j] > 0)
         store_row(f, f->place[j] - 1, &row);
-    return P2P_OK;
+    /* Do not parse what was appended after the scan. A table stops by itself, after any dropped rows. */
+    return f->seen == s->rows && !p2pi_scan_is_table(s) ? P2PI_ENOUGH : P2P_OK;
 }
 
 /*
@@ -136,7 +137,10 @@ read_shard(filling *f, const p2p_schema *schema, const p2pi_partition *partition
                                   f->data->whole->arena));
     P2P_TRY(p2pi_data_keep_sites(f->data, sites, f->scan->rows));
     P2P_TRY(p2pi_partition_place(partition, rank, f->data));
-    P2P_TRY(p2pi_scan_read(f->scan, fill_row, f));
+    const p2p_status st = p2pi_scan_read(f->scan, fill_row, f);
+
+    if (st != P2P_OK && !(st == P2PI_ENOUGH && f->seen == f->scan->rows))
+        return st;
     if (f->seen < f->scan->rows)
         return changed(f->scan);
     p2pi_ranges_end(&f->data->whole->ranges);

@@ -45,6 +45,28 @@ START_TEST(libsvm_as_people_write_it)
 }
 END_TEST
 
+static void
+append_unfinished_line(void *user, const char *path, int pass, double fraction)
+{
+    (void)user;
+    if (pass == 2 && fraction == 0)
+        write_text(path, "1 1:2\n-1 1:3\n1 1:");
+}
+
+START_TEST(libsvm_may_grow_between_the_passes)
+{
+    const double labels[] = { 1, -1 }, a[] = { 2, 3 };
+    p2p_data *data;
+
+    write_text("x.svm", "1 1:2\n-1 1:3\n");
+    p2p_reading_observe(append_unfinished_line, NULL);
+    data = read_data("x.svm");
+    p2p_reading_observe(NULL, NULL);
+    check_entries(data, 2, 1, labels, a);
+    p2p_data_destroy(&data);
+}
+END_TEST
+
 START_TEST(dense_libsvm_is_kept_dense)
 {
     const double labels[] = { 3.5, -7 }, a[] = { 1, 2, 0, 4 };
@@ -513,6 +535,7 @@ readers_suite(void)
 
     tcase_add_checked_fixture(tc, enter_folder, leave_folder);
     tcase_add_loop_test(tc, libsvm_as_people_write_it, 0, 5);
+    tcase_add_test(tc, libsvm_may_grow_between_the_passes);
     tcase_add_test(tc, dense_libsvm_is_kept_dense);
     tcase_add_loop_test(tc, malformed_libsvm_is_named, 0, 26);
     tcase_add_test(tc, a_nul_byte_is_refused);

@@ -342,6 +342,19 @@ warn_of_codes(p2pi_table *self)
     self->extremes = NULL;
 }
 
+/*
+ * A later pass ends with the last row of the first one. A logger may have appended rows since then, and an invalid or
+ * unfinished one must not fail a pass that has no use for it. Test: a_file_may_grow_during_a_reload.
+ */
+static p2p_status
+read_scanned_row(void *user, const p2pi_cells *row)
+{
+    const p2pi_table *self = ((const table_pass *)user)->table;
+
+    P2P_TRY(read_row(user, row));
+    return self->counts.rows == self->scanned_rows ? P2PI_ENOUGH : P2P_OK;
+}
+
 p2p_status
 p2pi_table_read(p2pi_table *self, p2pi_visit_row *visit, void *user)
 {
@@ -349,7 +362,11 @@ p2pi_table_read(p2pi_table *self, p2pi_visit_row *visit, void *user)
     const p2pi_table_counts *c = &self->counts;
 
     self->counts = (p2pi_table_counts){ 0 };
-    P2P_TRY(self->format->read_cells(&self->grid, read_row, &(table_pass){ self, visit, user }));
+    const p2p_status st = self->format->read_cells(&self->grid, read_scanned_row, &(table_pass){ self, visit, user });
+
+    if (st != P2P_OK && !(st == P2PI_ENOUGH && c->rows == self->scanned_rows && c->rows > 0))
+        return st;
+    self->scanned_rows = c->rows;
     if (c->comma > 0 && !c->sure_comma && self->grid.delimiter == ',' && input->param.decimal == P2PI_GUESSED)
         return p2p_fail(
             P2P_EPARSE,

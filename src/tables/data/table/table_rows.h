@@ -29,6 +29,7 @@ typedef struct {
     bool lacks_means; /* of the schema, so no option can fill a gap */
     bool latin;       /* some text is not valid UTF-8 */
     p2pi_table_counts counts;
+    size_t scanned_rows; /* counts.rows of the first pass, where later passes stop; 0 until it has ended */
     double *values;
     p2pi_extremes *extremes; /* in the order of roles.used; NULL after the first pass */
 } p2pi_table;
