@@ -262,6 +262,51 @@ def test_a_stopped_run_returns_its_best_checked_point(trips):
     assert excess(np.zeros(DIM)) > values[0] > values[1] > values[2]
 
 
+def fit_far_from_zero(stops_in=np.inf, restarts_in=np.inf, **settings):
+    """Fit a robust loss near 1e5 in single precision, where the descent test accepts large increases.
+
+    Return each node's verdict, result and loss. In round `restarts_in`, node 2 restarts with other data.
+    """
+    dim, random = 150, np.random.default_rng(2)
+    rows = np.linalg.qr(random.normal(size=(dim, dim)))[0] * np.geomspace(0.1, 10, dim)[:, None]
+    best = 1e5 + 5 * random.normal(size=dim)
+    simulation = simulate(**settings)
+
+    def work(swarm, rank, has_restarted=False):
+        x, g = np.full(dim, 1e5, np.float32), np.zeros(dim, np.float32)
+        with p2popt.Node(swarm, x, g) as node:
+            while node.next():
+                z = rows @ (x - best)
+                g[:] = rows.T @ (z / np.hypot(1, z)) + PULLS[rank, :dim] / (5 if has_restarted else 10)
+                if node.round >= stops_in:
+                    node.stop()
+                if rank == 2 and node.round >= restarts_in and not has_restarted:
+                    node.suspend()
+                    break
+            else:
+                return node.verdict, x, (np.hypot(1, rows @ (x - best)) - 1).sum()
+        simulation.sleep(0.5)
+        return work(swarm, rank, True)
+
+    return simulation.run(work)
+
+
+@pytest.mark.parametrize("end", [{"stops_in": 450}, {"rounds": 400}])
+def test_an_unconverged_run_keeps_the_gain_of_its_legs(end):
+    """A leg lowers the loss to about 5, and the points that follow raise it above 1e5."""
+    results = fit_far_from_zero(**end)
+    for verdict, x, loss in results:
+        assert verdict.has_lbfgs_restart and not verdict.success
+        assert loss < 50 and np.array_equal(x, results[0][1])
+        assert not verdict.figure > 1e-3  # the residual of the later points
+
+
+def test_the_best_point_is_forgotten_if_a_node_returns_with_other_data():
+    outdated = fit_far_from_zero(stops_in=450)[0][1]
+    for _, x, _ in fit_far_from_zero(stops_in=450, restarts_in=420):
+        assert not np.array_equal(x, outdated)
+
+
 def serve(best_at, last_round):
     """Run in continuous mode, and return the verdict, the last point and the rounds without a gradient of one node."""
 

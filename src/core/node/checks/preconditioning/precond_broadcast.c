@@ -106,6 +106,8 @@ p2pi_check_adopt_precond(p2pi_checker *self, const void *bytes, size_t from)
 {
     const p2pi_precond_head head = head_in(bytes);
 
+    if (bytes != self->precond.head)
+        p2pi_best_compare_origin(self);
     if (head.asks_hessian && p2pi_check_reserve_matrix(self) != P2P_OK) {
         memmove(self->precond.head, bytes, p2pi_precond_bytes(self->node->dim, false));
         p2pi_checker_drop_matrix(self);

@@ -344,6 +344,7 @@ p2pi_checker_verdict(const p2pi_checker *self)
     v.found = self->s->found;
     v.has_ray = self->s->has_ray;
     v.is_mu_refuted = self->s->is_mu_refuted != 0;
+    p2pi_best_describe(self, &v);
     if (self->s->result.findings.measure != P2P_MEASURE_NONE)
         v.check = self->s->result.timestamp;
     if (self->s->wave != P2PI_WAVE_END || self->s->countdown > 0 || p2pi_checker_must_confirm(self))

@@ -118,6 +118,18 @@ note_outdated(p2pi_checker *self, uint64_t timestamp)
 }
 
 /*
+ * A grace period hides a restart from the link states, so the neighbours announce it by counting `outdated` up. The
+ * count stays within the timestamps of round 0, and therefore never replaces the notice of a later check.
+ * Test: test_the_best_point_is_forgotten_if_a_node_returns_with_other_data.
+ */
+void
+p2pi_check_doubt_best_origin(p2pi_checker *self)
+{
+    if (self->best.x.data != NULL && p2pi_has_grace_period(self->node) && self->outdated < UINT32_MAX)
+        note_outdated(self, self->outdated + 1);
+}
+
+/*
  * Store the neighbour's data digest; two different digests for one check mean that its data have
  * changed. The message also returns our own digest, which a restarted node adopts and redistributes if it has not
  * evaluated a point yet.
