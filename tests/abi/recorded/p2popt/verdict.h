@@ -40,6 +40,7 @@ typedef enum {
     P2P_PROOF_NO_HESSIANS
 } p2p_proof;
 enum { P2P_COVERED_MAX = 1024 };
+enum { P2P_INFLUENCE_MAX = 64 };
 enum { P2P_SEATS_MAX = 256 };
 typedef enum {
     P2P_LIKE_NONE,
@@ -92,6 +93,9 @@ typedef struct {
     uint64_t had_standby;
     uint64_t skipped_gradients, clipped_gradients;
     uint64_t has_lbfgs_restart;
+    uint64_t omitted;
+    size_t influence_count;
+    double influence[P2P_INFLUENCE_MAX];
 } p2p_verdict;
 P2P_API const char *p2p_outcome_name(p2p_outcome outcome);
 P2P_API int p2p_verdict_is_success(const p2p_verdict *self, size_t allowed_missing);

@@ -10,11 +10,11 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "9WDk<iz])yrbfnCT]Il?Vb@lttbd2)&mQ6{-c<GZ"
-    signing-key: "F=Bg*z/Kn]0JoP2^RDget5Qo{-+N>NQF0sKyvQ6r"
+    key: "LM=pT<):dxw&Rk5HJg{xy?&ZnlBcpNzj^%Ubp4hq"
+    signing-key: "agQGpC<EO8tDd*Q*cO8d6(#I(NmD#?+R18bq1F5A"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "o6ueorHvFncZx[4L:{QOHtuR@7&NVZ1*-y/S9#qq"
-    signing-key: "2NBGSAcUXg:1>7fxiXeRL&?p0++{!uPW1E.T==yd"
+    key: "Tv2HXjg6!.+)>t7)x+QknZk*<x^]B%VwPGbI5G/z"
+    signing-key: ">nPgq<(JortH!vG)^wq<>C^Dvg!S{J=QL5EDDw$F"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "W7^W[)x.j6YOXpn04kBYh%*f<fMNF#IC*0)g}xCE"
-    signing-key: "fG9#9U&$3Z8+>0Hv.bLi:sf5aVkb{<VuDq6npyJY"
+    key: "G-nmeezT>RQ7pler.%]*@(s:NLfWhYqJ92J6(7lo"
+    signing-key: "k<c04px]kd@9bm^aVWVVN[POOf+y!BFuk)Wf4cSt"

@@ -12,8 +12,8 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "K9N*OED05jP:Z@gi6)&zsqf72dHzNKh.0r(EjD-<"
-    signing-key: "9Rl-}*JU9mRW!1[&lw[)YAkO7oL9}0ZUn^%}Ye@E"
+    key: "pLqzDY.PP8:VT^{Ri?rK9^84xY6&ES4B/PuE8d@J"
+    signing-key: "jxP%pO(Dzy:MZ*0gb=Y]aKP=p=!dN{Ns/v2MH5*}"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: ">@dM9Xk*Ap{+hE*-CX(iTh#UMR-x/JA4KU8S(6<f"
-    signing-key: "nsWPeRTsOp@HMhi)iaq@D1DElBtSOWJY>p1%9VSv"
+    key: ".w@Xx*S^{9kEi0VQ#7-XDCxVwm6NL}7lDmw3sT>("
+    signing-key: "/hTFQ^YG&#6oObmE{38@c*XaqXGsx3^@wH@XgT]q"

@@ -19,11 +19,11 @@ columns: |2
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "6!dFdKk1(nb]<Ds)KMp}dlq}dujdcmo@9B*68CNe"
-    signing-key: "3BOvT{hdHlnaNBmPU&lQ=EM<.uuW7@a.i6qxLOR@"
+    key: "TL7ql?pEud=d7C=pERs2+kd8v(h#XH3^-/Oz[)&7"
+    signing-key: "*$ZI#:-S8Pvvd!!-O^l}/LY0qTwei<JI?RYnkvPq"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "xR4:a%hWsY1f+z-0xnnOu#*#XYj(e]}kP=uzqFUc"
-    signing-key: "ylOc}U$SvdBrqV%aKR]%Jj*bK{:uS.0/qsgg>9ih"
+    key: "5v09!N9jygHkB%GoH^KO&])I6I!tl)0l2.o4T#h]"
+    signing-key: "fBMWT.4LEAcXO=(<Q>-p=Kzm&P>]kHto4@.P37Vs"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "uO-#ebx?zu-?Ussy/li/5N<Mmz[OT0>qv@yghQDa"
-    signing-key: "ZA}PXEsHu^ds=iJy]v[rZWfpU70O6bicE?]l:vBr"
+    key: "BiKdh6W4aRpS^.]!3/ZdaI}I.oC64ULD7*sjwBV."
+    signing-key: "NR$fr!D7u8&tt?fmn/1$*l*gjQ<f4i[RiBRhnJ=u"
