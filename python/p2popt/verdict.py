@@ -60,7 +60,7 @@ def verdict_of(v: Any, missing: Iterable[int], tolerated: int = 0) -> Verdict:
 
     tolerated: the number of sites that a successful result may lack.
     """
-    line = lib.p2p_verdict_text(v)
+    line = lib.p2p_verdict_full_text(v)
     words = text(lib.p2p_outcome_name(v.outcome)), text(lib.p2p_measure_name(v.measure)) if v.measure else None
     layer = ffi.string(v.layer).decode(errors="ignore") or None
     sites = v.sites - v.missing_count, tuple(missing) if v.missing_count else ()
