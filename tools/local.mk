@@ -5,7 +5,8 @@ EXTRA_DIST += %D%/abi %D%/additions.awk %D%/check-layers %D%/check-release %D%/c
 	%D%/part-sizes .ci/run .clang-tidy tests/.clang-tidy .shellcheckrc
 
 # File names are unique, so one set of flags serves all files.
-lint_folders = apps/p2popt-lab tests/contract tests/fuzz tests/golden tests/unit tests/unit/method tests/unit/node
+lint_folders = apps/p2popt-lab tests/contract tests/fuzz tests/golden tests/unit tests/unit/method tests/unit/node \
+	tests/unit/transport
 lint_flags = $(DEFS) -I. $(AM_CPPFLAGS) $(tool_cppflags) $(lint_folders:%=-I$(top_srcdir)/%) \
 	-DFUZZ_CORPUS=\"\" $(AM_CFLAGS) $(tool_cflags) $(CHECK_CFLAGS) $(MICROHTTPD_CFLAGS) -Wno-error
 .PHONY: lint
