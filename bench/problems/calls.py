@@ -5,14 +5,13 @@ pooled function for the same error. The nodes run in the simulator, where a grad
 links take none, so all figures are independent of the machine's load. Shell patterns select problems by name. The
 output has the format of run-bench.sh or, with --markdown, that of the table in README.md.
 """
-import argparse
-import fnmatch
 import statistics
 
 import numpy as np
 from scipy import optimize, sparse, special
 
 import p2popt
+import problem_table
 from p2popt._library import array_of, ffi, lib, sized
 from p2popt.errors import check
 from p2popt.verdict import verdict_of
@@ -186,34 +185,12 @@ def measure(name, seed):
     }
 
 
-def print_markdown(figures):
-    formats = ".0e", "d", "d", ".0f", ".1f", ".2f", ".2f"
-    columns = list(next(iter(figures.values())))
-    print("| problem |", " | ".join(columns), "|\n| --- |" + " --: |" * len(columns))
-    for name, row in figures.items():
-        print(f"| `{name}` |", " | ".join(map(format, row.values(), formats)), "|")
+def print_summary(figures):
     for label, least in ("all problems", 0), ("more than ten times the calls of L-BFGS-B", 10):
         if calls := [row["calls"] for row in figures.values() if row["calls / L-BFGS-B"] > least]:
             print(f"\ngeometric mean of the calls, {label} ({len(calls)}): {statistics.geometric_mean(calls):.0f}")
 
 
-def main():
-    parser = argparse.ArgumentParser(usage=__doc__)
-    parser.add_argument("patterns", nargs="*", default=["*"])
-    parser.add_argument("--markdown", action="store_true")
-    parser.add_argument("--seed", type=int, default=1)
-    given = parser.parse_args()
-    names = [name for name in PROBLEMS if any(fnmatch.fnmatch(name, pattern) for pattern in given.patterns)]
-    if not names:
-        parser.error(f"no problem matches {' '.join(given.patterns)}: expected one of {', '.join(PROBLEMS)}")
-    figures = {name: measure(name, given.seed) for name in names}
-    if given.markdown:
-        print_markdown(figures)
-        return
-    for name, row in figures.items():
-        for unit, value in row.items():
-            print(f"row\tcalls\t{name}\tseed {given.seed}\t{value:.5g}\t{unit}")
-
-
 if __name__ == "__main__":
-    main()
+    formats = ".0e", "d", "d", ".0f", ".1f", ".2f", ".2f"
+    problem_table.run("calls", __doc__, PROBLEMS, measure, formats, print_summary)

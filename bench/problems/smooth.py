@@ -4,14 +4,13 @@ The problems of smooth_problems.py have 200 to 50,000 variables and 8 nodes, and
 is the number of calls in which L-BFGS-B reduces f - f* by 14 digits on the pooled function. Shell patterns select
 problems by name. The output has the format of run-bench.sh or, with --markdown, that of the table in README.md.
 """
-import argparse
-import fnmatch
 import statistics
 
 import numpy as np
 from scipy import optimize
 
 import p2popt
+import problem_table
 from smooth_problems import PROBLEMS
 
 NODES, ROUNDS, LBFGSB_CALLS_MAX, LBFGSB_GAP = 8, 6000, 6000, 1e-14
@@ -60,33 +59,11 @@ def measure(name, seed):
     }
 
 
-def print_markdown(figures):
-    formats = "d", ".0e", "d", ".2g", "d", "d", ".1f"
-    columns = list(next(iter(figures.values())))
-    print("| problem |", " | ".join(columns), "|\n| --- |" + " --: |" * len(columns))
-    for name, row in figures.items():
-        print(f"| `{name}` |", " | ".join(map(format, row.values(), formats)), "|")
+def print_summary(figures):
     mean = statistics.geometric_mean(row["calls / L-BFGS-B"] for row in figures.values())
     print(f"\ngeometric mean of calls / L-BFGS-B: {mean:.2f}")
 
 
-def main():
-    parser = argparse.ArgumentParser(usage=__doc__)
-    parser.add_argument("patterns", nargs="*", default=["*"])
-    parser.add_argument("--markdown", action="store_true")
-    parser.add_argument("--seed", type=int, default=1)
-    given = parser.parse_args()
-    names = [name for name in PROBLEMS if any(fnmatch.fnmatch(name, pattern) for pattern in given.patterns)]
-    if not names:
-        parser.error(f"no problem matches {' '.join(given.patterns)}: expected one of {', '.join(PROBLEMS)}")
-    figures = {name: measure(name, given.seed) for name in names}
-    if given.markdown:
-        print_markdown(figures)
-        return
-    for name, row in figures.items():
-        for unit, value in row.items():
-            print(f"row\tsmooth\t{name}\tseed {given.seed}\t{value:.5g}\t{unit}")
-
-
 if __name__ == "__main__":
-    main()
+    formats = "d", ".0e", "d", ".2g", "d", "d", ".1f"
+    problem_table.run("smooth", __doc__, PROBLEMS, measure, formats, print_summary)
