@@ -49,7 +49,7 @@ keep(p2pi_checker *self, p2p_view x, p2p_view g, bool is_assessed)
     best->bound = is_assessed ? s->bound : NAN;
 }
 
-/* As for the other vectors of a trip, memory is reserved once, and a lack of it is no error. */
+/* Allocate the two vectors when the first L-BFGS steps begin. If that fails, the run keeps no best point. */
 void
 p2pi_best_note_point(p2pi_checker *self)
 {
