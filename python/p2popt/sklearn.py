@@ -89,27 +89,35 @@ class _LinearModel(BaseEstimator):
 
 @dataclasses.dataclass(eq=False, repr=False)
 class LogisticRegression(ClassifierMixin, _LinearModel):
-    """Minimises C times the sum of the log losses, plus |w|^2 / 2. The module lists the other arguments.
+    """Minimises C times the sum of the log losses, plus l1_ratio |w|_1 + (1 - l1_ratio) |w|^2 / 2.
 
-    coef_ has the shape (1, d) for two classes, and (k, d) for k > 2 classes.
+    The module lists the other arguments. coef_ has the shape (1, d) for two classes, and (k, d) for k > 2 classes.
     """
 
     C: float = 1.0
+    l1_ratio: float = 0.0
 
     def fit(self, X: ArrayLike, y: ArrayLike) -> "LogisticRegression":
         """Fit X of shape (n, d) to the labels y of shape (n,), and return self.
 
-        Raises InvalidArgument if C is not positive or y contains only one class.
+        Raises InvalidArgument if C or l1_ratio is out of range, or y has one class, or over two with an L1 penalty.
         """
         if not self.C > 0:
             raise InvalidArgument(f"C={self.C}: expected a number above 0")
+        if not 0 <= self.l1_ratio <= 1:
+            raise InvalidArgument(f"l1_ratio={self.l1_ratio}: expected a number from 0 to 1")
         X, y = _validate(self, X, y, **_INPUT)
         multiclass.check_classification_targets(y)
         self.classes_, numbers = np.unique(y, return_inverse=True)
         if len(self.classes_) < 2:
             raise InvalidArgument("y has only one class: expected at least two")
-        name = "logistic" if len(self.classes_) == 2 else "softmax"
-        self.coef_, self.intercept_ = self._solve(X, numbers, f"{name}:lambda={1 / (self.C * len(y))}", self.tol)
+        if len(self.classes_) > 2 and self.l1_ratio > 0:
+            raise InvalidArgument(f"l1_ratio={self.l1_ratio}: expected 0, because y has more than two classes")
+        weight = 1 / (self.C * len(y))
+        name = f"logistic:l1={self.l1_ratio * weight}," if len(self.classes_) == 2 else "softmax:"
+        self.coef_, self.intercept_ = self._solve(
+            X, numbers, f"{name}lambda={(1 - self.l1_ratio) * weight}", self.tol
+        )
         return self
 
     def decision_function(self, X: ArrayLike) -> np.ndarray:

@@ -62,6 +62,7 @@ PROBLEMS = {
     "mlp:hidden=6": (softmax, l2),
     "rvfl:hidden=30": (softmax, l2),
     "robust-ls": (squares, np.zeros_like),
+    f"logistic:l1={PENALTY}": (logistic, abs),
 }
 CLASSES = {logistic: 2, hinge: 2, softmax: 3}
 

@@ -50,6 +50,21 @@ def test_a_1_norm_accepts_columns_in_any_units(name, empty_columns):
     assert_allclose(ours.intercept_, theirs.intercept_, rtol=1e-7)
 
 
+@pytest.mark.filterwarnings("error::sklearn.exceptions.ConvergenceWarning")
+@pytest.mark.parametrize("l1_ratio", [0.5, 1])
+def test_a_logistic_regression_with_an_l1_penalty(l1_ratio):
+    X, y = datasets.load_wine(return_X_y=True)
+    X, options = (X - X.mean(0)) / X.std(0), {"C": 0.1, "l1_ratio": l1_ratio, "tol": 1e-12, "max_iter": 10**4}
+    ours = p2popt.sklearn.LogisticRegression(**options).fit(X, y == 2)
+    theirs = linear_model.LogisticRegression(penalty="elasticnet", solver="saga", random_state=0, **options)
+    theirs.fit(X, y == 2)
+    assert_allclose(ours.coef_, theirs.coef_, atol=1e-4)
+    assert_allclose(ours.intercept_, theirs.intercept_, atol=1e-4)
+    assert ours.verdict_.outcome == "converged" and (ours.coef_ == 0).sum() == (theirs.coef_ == 0).sum() > 0
+    with pytest.raises(p2popt.InvalidArgument, match="more than two classes"):
+        ours.fit(X, y)
+
+
 def test_the_settings_reach_the_swarm():
     with pytest.warns(exceptions.ConvergenceWarning):
         plain, small = (

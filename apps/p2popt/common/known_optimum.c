@@ -52,7 +52,8 @@ is_pooled(const char *spec)
     const char *options = strchr(spec, ':');
 
     return (strncmp(spec, "logistic:", 9) == 0 || strncmp(spec, "softmax:", 8) == 0) &&
-           strstr(options, "weights=samples") != NULL && strstr(options, "lambda=") != NULL;
+           strstr(options, "weights=samples") != NULL && strstr(options, "lambda=") != NULL &&
+           strstr(options, "l1=") == NULL;
 }
 
 /* The tag of a row "NAME,rows,features,TAG,LAMBDA,..." for this data set and lambda. */

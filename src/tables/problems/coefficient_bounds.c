@@ -58,7 +58,7 @@ remove_bounds(p2p_problem *self)
 {
     self->domain.lower = self->domain.upper = NULL;
     self->domain.bounded = false;
-    self->lasso = self->labels.l2 == 0 ? self->labels.l1 : 0;
+    self->lasso = self->labels.loss == P2PI_SQUARES && self->labels.l2 == 0 ? self->labels.l1 : 0;
     if (self->labels.l1 > 0)
         return;
     self->domain = (p2pi_domain){ 0 };
