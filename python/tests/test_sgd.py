@@ -92,7 +92,8 @@ def test_a_short_run_is_no_better_than_a_constant(problem):
 @pytest.mark.parametrize("problem", ["ridge:intercept=yes", "lasso:intercept=yes", "mlp:hidden=4,loss=squares"])
 def test_a_large_penalty_may_give_a_constant(problem):
     result = fit(A, FAR, f"{problem},lambda=1e5")
-    assert result.verdict.outcome == "approximate" and result.x[-1] == pytest.approx(FAR.mean(), abs=0.2)
+    assert result.verdict.outcome == "approximate"
+    assert result.model.predict(A) == pytest.approx(FAR.mean(), abs=0.2)
 
 
 def minimize(labels, nodes, start=0, has_loss=True, **settings):

@@ -35,6 +35,28 @@ def coefficients():
     return np.array([model["coefficients"][name] for name in "abc"] + [model["intercept"]])
 
 
+def test_a_regression_network_does_not_depend_on_the_unit_of_the_label():
+    labels, predictions = 110 + X @ [1, -1, 4] + 3 * NOISE, []
+    for unit in 1, 2**-24, 2**24:
+        write(labels * unit)
+        assert tool(f"{RUN} --problem mlp:hidden=8,loss=squares --rounds 100").returncode == 0
+        predictions.append(np.array(tool("predict --model out t.csv").stdout.split()[1:], float) / unit)
+    assert np.std(predictions[0] - labels) < 4 and np.allclose(predictions, predictions[0], atol=0.5)
+
+
+def test_a_logistic_lasso_is_checked_and_has_a_free_intercept():
+    write(labels := 1 * (X[:, 0] + 10 * NOISE > 30))
+    done = tool(f"{RUN} --problem logistic:l1=100")
+    assert done.returncode == 0 and "converged" in done.stdout
+    assert coefficients() == pytest.approx([0, 0, 0, np.log(labels.mean() / (1 - labels.mean()))], abs=1e-4)
+
+
+def test_an_unchecked_run_is_not_advised_to_use_its_own_settings():
+    write(1 * (X[:, 0] + 10 * NOISE > 30))
+    done = tool(f"{RUN} --method acold:prox=l1:lambda=0.01 --tolerance auto --rounds 100")
+    assert done.returncode == 1 and "prox" in done.stderr and "to auto" not in done.stdout
+
+
 def test_a_regression_network_learns_integer_labels():
     """The noise alone gives an RMS error of about 3."""
     write(labels := np.round(110 + X @ [1, -1, 4] + 3 * NOISE))

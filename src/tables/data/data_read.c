@@ -201,6 +201,7 @@ read_by_profile(p2p_data **out, p2pi_scan *s, const p2pi_profile *profile, const
         return p2pi_fail_context(st, "%s", s->origin.input.path);
     P2P_TRY(read_rows(out, s, &schema, shard, column));
     P2P_TRY(p2pi_profile_sizes(profile, &schema, (*out)->whole->arena, &(*out)->whole->sizes));
+    (*out)->whole->label_deviation = sqrt(profile->columns[0].squares / (double)profile->rows);
     (*out)->whole->imputed = count_missing(profile);
     (*out)->whole->incomplete = profile->incomplete;
     return p2pi_class_shares_take(*out, profile);

@@ -3,6 +3,7 @@
 
 #include "core/base/fail.h"
 #include "tables/data/class_shares.h"
+#include "tables/data/profile.h"
 #include "tables/data/scan.h"
 #include "tables/data/schemas.h"
 
@@ -193,6 +194,7 @@ describe_rows(p2p_data *self)
 {
     const p2pi_rows *a = &self->rows;
     p2pi_class_list classes = { 0 };
+    p2pi_column_profile labels = { 0 };
     p2p_schema schema = { .features = a->cols, .label.spread = 1, .classes = classes.values };
 
     p2pi_class_list_add(&classes, self->labels, a->rows);
@@ -204,8 +206,10 @@ describe_rows(p2p_data *self)
         const p2pi_record row = record_at(a, j);
 
         self->schema.label.mean += self->labels[j] / (double)a->rows;
+        p2pi_profile_add(&labels, self->labels[j]);
         p2pi_ranges_add(&self->whole->ranges, &row);
     }
+    self->whole->label_deviation = sqrt(labels.squares / (double)a->rows);
     p2pi_ranges_end(&self->whole->ranges);
     P2P_TRY(p2pi_class_shares_count(self, self->labels, a->rows));
     return find_sizes(self);

@@ -31,6 +31,7 @@ typedef struct {
     p2pi_column_sizes sizes;
     const double *class_shares; /* for each class of the schema (class_shares.h); NULL: they are not known */
     p2pi_label_sums label_sums; /* of the file that this node has read; 0 unless it has auxiliary columns */
+    double label_deviation;     /* standard deviation of numeric labels; valid if `sizes` is known */
     const char *const *site_names;
     const size_t *references; /* the reference level of each column (reference_levels.h); NULL: the first ones */
     int is_user_table;        /* tabular data other than a bundled sample; affects the defaults of problems */

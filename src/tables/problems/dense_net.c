@@ -22,7 +22,7 @@ loss_of(const p2pi_net *net, size_t j, const double *z)
     double largest = z[0], sum = 0;
 
     if (net->classes == NULL)
-        return 0.5 * (z[0] - net->numbers[j]) * (z[0] - net->numbers[j]);
+        return 0.5 * (net->unit * z[0] - net->numbers[j]) * (net->unit * z[0] - net->numbers[j]);
     for (size_t c = 1; c < k; c++)
         largest = fmax(largest, z[c]);
     for (size_t c = 0; c < k; c++)

@@ -18,6 +18,7 @@ typedef struct {
     bool tanh;               /* else the positive part, whose slope at 0 is 0 */
     const uint32_t *classes; /* of the rows: cross-entropy of the last layer's scores; NULL: squares */
     const double *numbers;   /* without classes: half the square of the one output's distance from it */
+    double unit;             /* without classes: the output is multiplied by it first */
     double lambda;           /* lambda/2 |W|^2 of all layers */
     const p2pi_rows *rows;
     size_t most;

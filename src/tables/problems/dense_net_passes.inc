@@ -74,7 +74,7 @@ FN(slopes)(const p2pi_net *net, p2pi_pick pick, double m)
         double largest = z[0], sum = 0, e[P2PI_CLASSES_MAX];
 
         if (net->classes == NULL) {
-            z[0] = (REAL)(((double)z[0] - net->numbers[j]) / m);
+            z[0] = (REAL)(net->unit * (net->unit * (double)z[0] - net->numbers[j]) / m);
             continue;
         }
         /* Not fmax: gcc 12 for arm64 crashes on it here. If a score is NaN, all slopes are NaN with both. */

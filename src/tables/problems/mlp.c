@@ -4,6 +4,9 @@
  * plus lambda/2 sum |W_l|^2; biases are not regularised. Weights are initialised uniformly in
  * +-sqrt(6 / (fan_in + fan_out)), and biases to 0.
  *
+ * A regression multiplies its output by the standard deviation of the labels, and lambda by their variance. Another
+ * unit of the label then only multiplies f by a constant, so that the initial weights and the penalty suit any unit.
+ *
  * Source: Glorot, Bengio, "Understanding the difficulty of training deep feedforward neural networks", AISTATS 2010.
  */
 #include "tables/problems/built_in.h"
@@ -102,6 +105,9 @@ mlp_describe(const p2p_problem *self, const double *x, p2pi_predictor *out)
         p2pi_predictor_classes(out, self->data, s->net.widths[s->net.count]);
     for (const p2p_layer *l = self->layers; l < self->layers + self->layer_count; l += 2)
         P2P_TRY(p2pi_predictor_layer(out, l->rows, l->cols, x + l->offset, x + l[1].offset));
+    out->output_unit = s->net.unit;
+    for (const p2p_array *a = out->arrays + out->count - 2; a < out->arrays + out->count; a++)
+        p2p_vec_scale((p2p_vec){ a->data, a->rows * a->cols, P2P_F64 }, s->net.unit);
     return P2P_OK;
 }
 
@@ -168,6 +174,16 @@ take_buffer(p2p_problem *self)
     return net->back != NULL ? P2P_OK : P2P_ENOMEM;
 }
 
+/* Returns the standard deviation of the labels, or the magnitude of a constant label. All nodes must agree on it. */
+static double
+label_unit(const p2p_problem *self)
+{
+    const double deviation = self->data->whole->label_deviation;
+    const double unit = deviation > 0 ? deviation : fabs(p2pi_mean_label(self->data));
+
+    return p2pi_knows_all_rows(self) && isnormal(unit * unit) ? unit : 1;
+}
+
 static p2p_status
 mlp_open(p2p_problem *self)
 {
@@ -178,7 +194,8 @@ mlp_open(p2p_problem *self)
     s->net.rows = &self->data->rows;
     s->net.tanh = s->param.tanh != 0;
     s->net.numbers = self->data->labels;
-    s->net.lambda = s->param.lambda;
+    s->net.unit = s->param.squares ? label_unit(self) : 1;
+    s->net.lambda = s->param.lambda * s->net.unit * s->net.unit;
     P2P_TRY(take_widths(self));
     self->labels = (p2pi_labels){ .loss = s->param.squares ? P2PI_SQUARES : P2PI_CROSS_ENTROPY,
                                   .class_count = s->net.widths[s->net.count],
@@ -195,7 +212,7 @@ mlp_open(p2p_problem *self)
     P2P_TRY(take_buffer(self));
     P2P_TRY(p2pi_column_scales_centre_inputs(self, s->net.widths[1]));
     if (s->param.squares)
-        return p2pi_best_constant_set(self, p2pi_mean_label(self->data));
+        return p2pi_best_constant_set(self, p2pi_mean_label(self->data) / s->net.unit);
     return p2pi_best_constant_of_classes(self, s->net.widths[s->net.count]);
 }
 

@@ -16,6 +16,7 @@ typedef struct p2pi_predictor {
     double first_label, label_step; /* the label of class c is first_label + c label_step */
     bool logits;                    /* the logistic function or softmax turns the scores into probabilities */
     p2pi_response response;
+    double output_unit; /* after `describe`: the last layer is that of x times this factor; 0: it is a plain copy */
     size_t count;
     p2p_array *arrays; /* of doubles; see p2p_model_kind */
 } p2pi_predictor;
