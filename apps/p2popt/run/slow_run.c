@@ -176,8 +176,8 @@ explain_floor(const slow_run *run, FILE *out)
         terminal_line(out, "not exact: a robust aggregator has an error floor, which grows with the heterogeneity of "
                            "the data. More rounds help only until that floor is reached");
     else if (has_minibatches(run))
-        terminal_line(out, "slow: minibatch noise limits the accuracy. Try --batch 0, or more rounds with the "
-                           "default method and step size");
+        terminal_line(out, "slow: minibatch noise limits the accuracy. Try --batch 0, or more rounds%s",
+                      run->method_named ? " with the default method and step size" : "");
     else if (is_inexact(run))
         terminal_line(out, "slow: the method %s is not exact, so an error floor may limit the accuracy. Try %s",
                       p2p_swarm_spec(run->swarm, "method")->row->name,
@@ -241,17 +241,21 @@ static void
 explain_graph(const slow_run *run, double gap, FILE *out)
 {
     const bool own_weights = (p2p_swarm_spec(run->swarm, "mixing")->traits & P2P_SPEC_FILE) != 0;
+    const bool is_acold = strcmp(p2p_swarm_spec(run->swarm, "method")->row->name, "acold") == 0;
 
     terminal_line(
         out,
         "slow: the spectral gap of the topology is only %.2g, which slows gossip down. Try %s, or more edges, as "
         "in --topology exponential",
-        gap, own_weights ? "--mixing metropolis" : first_remedy(run, "--method acold"));
+        gap, own_weights ? "--mixing metropolis" : first_remedy(run, is_acold ? "another method" : "--method acold"));
 }
 
 static void
 explain_method(const slow_run *run, double condition, FILE *out)
 {
+    const bool is_single = strcmp(p2p_swarm_get(run->swarm, "dtype"), "f32") == 0;
+    const bool compresses = p2p_swarm_spec(run->swarm, "compressor")->traits & P2P_SPEC_COMPRESSES;
+
     if (run->rounds < SHORT_RUN && !run->has_stalled && !run->no_better)
         terminal_line(out, "slow: the run reached its round limit before it could converge. Try more --rounds, or "
                            "omit that option");
@@ -262,8 +266,10 @@ explain_method(const slow_run *run, double condition, FILE *out)
         terminal_line(
             out,
             "slow: neither the condition number (about %.3g) nor the spectral gap explains the slow convergence. The "
-            "step size may be too large. Try p2popt tune, %s, less compression, or --method auto",
-            condition, first_remedy(run, "--dtype f64"));
+            "step size may be too large. Try p2popt tune%s%s%s%s",
+            condition, run->has_stalled ? "" : ", or more --rounds",
+            run->has_stalled && is_single ? ", or --dtype f64" : "", compresses ? ", or less compression" : "",
+            run->method_named ? ", or --method auto" : "");
 }
 
 bool
