@@ -29,7 +29,7 @@ class Verdict:
     included: int  #: number of sites that the result includes
     missing: tuple[int, ...]  #: ranks of the other sites
     members: tuple[int, ...]  #: with dynamic membership, the ranks that the result includes
-    growing: tuple[int, ...]  #: if the problem seems unbounded or infeasible, up to 8 growing entries, fastest first
+    growing: tuple[int, ...]  #: up to 8 entries that grow without bound, or that SGD missed due to their scale
     still_moves: bool  #: an inexact run used up its rounds while x was still moving steadily
     is_steep: bool  #: the loss of a user-defined minibatch problem is still falling steeply at x
     value: float  #: the global objective at the result, if the nodes have evaluated it there

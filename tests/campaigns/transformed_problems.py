@@ -10,6 +10,8 @@ From 500000 and from 1500000, half of the seeds draw borderline cases instead: a
 that decays to zero, or a size next to a limit of p2popt-features(7). Seeds from 2000000 draw unbounded problems in
 single precision that are large and slow enough for a descent attempt.
 
+Seeds from 9000000 draw user-defined SGD on columns with units from 1e-7 to 1e7.
+
 transformed_problems.py --compare OLD NEW summarises the output of two builds for the same seeds.
 """
 
@@ -36,6 +38,7 @@ F32_ACCURACY, F64_ACCURACY = 1e-2, 1e-4
 PADDED_DIM = 130  # just above the size up to which every problem gets a dense matrix
 FIRST_LARGE_SEED, FIRST_BORDERLINE_SEED, FIRST_RAY_SEED = 1_000_000, 500_000, 2_000_000
 LARGE_DIMS = 1100, 3000
+FIRST_SGD_SEED, SGD_ACCURACY = 9_000_000, 0.02
 # The large seeds are cheap ones that cover every family, both precisions, and an infeasible and an unbounded problem.
 SAMPLE = [*range(30), *(FIRST_LARGE_SEED + k for k in (3, 9, 10, 13, 14, 25, 38, 57, 126, 144))]
 SAMPLE += [FIRST_BORDERLINE_SEED + k for k in range(1, 13, 2)]
@@ -57,6 +60,7 @@ SAMPLE += [950091]
 SAMPLE += [830188, 560103, 560341]
 # A descent attempt follows the ray of an unbounded problem.
 SAMPLE += [FIRST_RAY_SEED + k for k in range(4)]
+SAMPLE += [FIRST_SGD_SEED + k for k in range(8)]
 # The name, the loss and its slope, as functions of the scores and the labels.
 LOSSES = [
     ("least-squares", lambda s, y: (s - y) ** 2 / 2, lambda s, y: s - y),
@@ -374,6 +378,36 @@ def unbounded_fit(case):
     return case.solve(gradient, np.zeros(PADDED_DIM))[1], None
 
 
+def minibatch_fit(case):
+    """User-defined SGD on columns in any units. The error is the excess loss, where the best constant has 1."""
+    random = case.random
+    _, loss, slope = LOSSES[is_logistic := random.integers(2)]
+    dim, batch = random.integers(2, 12), int(random.choice([8, 16, 32]))
+    X = random.normal(size=(1800, dim))
+    y = X @ random.uniform(0.3, 1, dim) + random.logistic(size=len(X)) + 0.5
+    y = 1.0 * (y > 0) if is_logistic else y
+    A = np.c_[X, np.ones(len(X))]
+    best, constant = (
+        optimize.minimize(lambda w, A=A: loss(A @ w, y).mean(), np.zeros(A.shape[1])).fun for A in (A, A[:, -1:])
+    )
+    digits = 7 if "scale" in case else random.uniform(0, 3)
+    A[:, :-1] = (X + random.uniform(0, 3, dim) * ("shift" in case)) * 10 ** random.uniform(-digits, digits, dim)
+    sites = np.split(np.argsort(X[:, 0]) if "sorted" in case else np.arange(len(X)), NODES)
+
+    def gradient(rows, w):
+        rows = rows[random.integers(len(rows), size=batch)]
+        return A[rows].T @ slope(A[rows] @ w, y[rows]) / batch
+
+    start = 0.01 * random.normal(size=dim + 1) * ("random start" in case)
+    parts = [functools.partial(gradient, rows) for rows in sites]
+    result = p2popt.minimize(None, start, jac=parts, batch=batch, rounds=ROUNDS // 2, dtype=case.precision)
+    case.accuracy = SGD_ACCURACY
+    # A success of SGD is only "approximate", but a wrong one must fail the test.
+    return "converged" if result.success else "not converged", (loss(A @ result.x, y).mean() - best) / (
+        constant - best
+    )
+
+
 def near_limits(family, *limits):
     """Returns a family whose sizes lie on both sides of these limits."""
 
@@ -418,6 +452,8 @@ SUCCESSES = "converged", "stationary", "approximate"
 
 
 def family_of(seed):
+    if seed >= FIRST_SGD_SEED:
+        return minibatch_fit, ["scale", "shift", "sorted", "random start", "f32"]
     if seed >= FIRST_RAY_SEED:
         return unbounded_fit, ["ranks", "order", "f32"]
     is_large = seed >= FIRST_LARGE_SEED

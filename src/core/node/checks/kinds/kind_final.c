@@ -76,6 +76,17 @@ p2pi_checker_note_start(p2pi_checker *self, p2p_view x)
     self->final->has_start = true;
 }
 
+/* In the last quarter of a run the steps have nearly decayed, so its gradients show the slope near the result. */
+void
+p2pi_checker_note_gradient(void *checker, p2p_view g)
+{
+    const p2pi_checker *self = checker;
+    const int64_t rounds = self->node->values->rounds;
+
+    if (self->node->round >= rounds - rounds / 4)
+        p2pi_slope_test_note(self->slopes, g);
+}
+
 void
 p2pi_checker_copy_guard(p2pi_checker *self, const p2pi_gradient_guard *guard)
 {
@@ -299,9 +310,14 @@ conclude(p2pi_checker *self, uint64_t bits, p2pi_judgement *j)
     const p2pi_slope_test *slopes = self->slopes;
 
     (void)bits;
-    if (slopes != NULL)
-        self->scores.of[P2PI_SCORE_STEEPNESS] =
-            (p2pi_score){ p2pi_slope_test_steepness(slopes, (size_t)self->s->contributors), 1 };
+    if (slopes != NULL) {
+        const size_t sites = (size_t)self->s->contributors;
+        const p2p_view start = self->final->has_start ? p2p_view_of(self->final->start) : p2p_nothing;
+
+        self->scores.of[P2PI_SCORE_STEEPNESS] = (p2pi_score){ p2pi_slope_test_steepness(slopes, sites), 1 };
+        self->scores.missed = p2pi_slope_test_missed(slopes, sites, start, p2p_view_of(self->point));
+        j->result.findings.unsolved = self->scores.missed.count > 0 ? self->scores.missed.at[0] + 1 : 0;
+    }
     j->result.nodes = (uint32_t)self->s->contributors;
     j->result.flags = P2PI_ENDS_RUN;
     return P2P_OK;

@@ -24,8 +24,16 @@ enum {
     P2PI_SCORES
 };
 
+enum { P2PI_NAMED_ENTRIES = 8 };
+
+/** The entries that have not converged because of their scale (slope_test.h), worst first. */
+typedef struct {
+    uint32_t count, at[P2PI_NAMED_ENTRIES];
+} p2pi_missed_entries;
+
 typedef struct {
     p2pi_score of[P2PI_SCORES];
+    p2pi_missed_entries missed; /* only the root sets them */
 } p2pi_scores;
 
 /**

@@ -21,25 +21,49 @@ static const double STEEP = 0.1;
 /* A slope counts only if it exceeds this many standard deviations of what sampling noise alone would give. */
 static const double SIGNIFICANT = 3;
 
-/* Indices into `sums`. From ENTRIES on, each entry has two numbers: its mean, and its mean square for single rows. */
-enum { SITES, CORRELATIONS, ENTRIES };
+/*
+ * The following constants were chosen empirically. One entry has a slope if its steepness exceeds SLIGHT and is
+ * significant. The draws need more standard errors, because in the rounds the steps cancel most of the noise.
+ */
+static const double SLIGHT = 2e-4, DRAWS_SIGNIFICANT = 5;
+/* Entries differ in scale if the sizes of their gradients differ by this factor. */
+static const double WIDE_SPREAD = 30;
+/* Saturated units give a healthy neural network a far wider spread, but with a slope in only a few of its entries. */
+static const double NETWORK_SPREAD = 1000, NETWORK_SHARE = 0.05;
+
+/* The gradients at the final model, and those of the last rounds. */
+enum { DRAWS, LATE, SAMPLES };
+
+/* The sum over the sites of their means, and the 2-norm of their root mean squares for single rows. */
+typedef struct {
+    float mean, size;
+} moments;
+
+typedef struct {
+    double sites, correlations;
+    double late_variances; /* the sum of 1 / rows of the last rounds; infinite if a site has none */
+    moments of[][SAMPLES]; /* by entry. The LATE size is NaN if most minibatches of some site lack the entry */
+} site_sums;
 
 typedef struct {
     double sum, squares;
 } draw_sums;
 
+typedef struct {
+    draw_sums g, late;
+    double direction;
+    double last, repeated; /* the previous draw, and the last value that two draws in a row had */
+    unsigned repeats;
+} own_entry;
+
 struct p2pi_slope_test {
     size_t dim;
     double batch;
-    double rows;     /* in the draws of all sites */
-    double *sums;    /* over the sites */
+    double rows; /* in the draws of all sites */
+    double late; /* number of this site's gradients from the last rounds */
+    site_sums *sums;
     draw_sums along; /* of the slopes of this site along its direction */
-    struct {
-        draw_sums g;
-        double direction;
-        double last, repeated; /* the previous draw, and the last value that two draws in a row had */
-        unsigned repeats;
-    } own[];
+    own_entry own[];
 };
 
 static void
@@ -56,11 +80,30 @@ variance_of(draw_sums self, double count)
     return fmax(0, self.squares - self.sum * self.sum / count) / (count - 1);
 }
 
-/* Returns the size of the sums in a packet: ENTRIES leading numbers, and two for each entry of the gradient. */
+/* A single row has the variance of a minibatch times its rows. */
+static double
+row_square(const p2pi_slope_test *self, draw_sums g, double count)
+{
+    return g.squares / count + (self->batch - 1) * variance_of(g, count);
+}
+
+static void
+add_moments(moments *self, double mean, double size)
+{
+    *self = (moments){ (float)(self->mean + mean), (float)hypot(self->size, size) };
+}
+
+/* Returns the squared mean over the mean square. */
+static double
+ratio_of(const p2pi_slope_test *self, moments m)
+{
+    return m.size != 0 ? pow((double)m.mean / m.size, 2) / self->sums->sites : 0;
+}
+
 size_t
 p2pi_slope_test_bytes(size_t dim)
 {
-    return (ENTRIES + 2 * dim) * sizeof(double);
+    return sizeof(site_sums) + dim * SAMPLES * sizeof(moments);
 }
 
 p2pi_slope_test *
@@ -77,16 +120,24 @@ p2pi_slope_test_new(p2pi_arena *arena, size_t dim, size_t batch, size_t sites)
 }
 
 void
+p2pi_slope_test_note(p2pi_slope_test *self, p2p_view g)
+{
+    for (size_t k = 0; k < self->dim; k++)
+        add_to(&self->own[k].late, p2p_vec_get(g, k));
+    self->late++;
+}
+
+void
 p2pi_slope_test_begin(p2pi_slope_test *self)
 {
     memset(self->sums, 0, p2pi_slope_test_bytes(self->dim));
-    memset(self->own, 0, self->dim * sizeof *self->own);
+    for (size_t k = 0; k < self->dim; k++)
+        self->own[k] = (own_entry){ .late = self->own[k].late };
     self->along = (draw_sums){ 0 };
 }
 
 /*
- * Add this site's means, mean squares and correlation to the sums. A single row has the variance of a minibatch times
- * its rows.
+ * Add this site's means, mean squares and correlation to the sums.
  *
  * If most draws of an entry have the same value c, then c is the gradient of a penalty, and the feature is rare or
  * absent. At the optimum its few rows cancel c, but the sample has too few of them to measure their noise. The mean
@@ -97,19 +148,25 @@ static void
 add_own_terms(p2pi_slope_test *self)
 {
     double uncorrelated = 0; /* the variance along the direction, if the entries were independent */
+    const bool has_late = self->late >= P2PI_SLOPE_DRAWS;
 
     for (size_t k = 0; k < self->dim; k++) {
-        const draw_sums g = self->own[k].g;
-        const double variance = variance_of(g, P2PI_SLOPE_DRAWS);
+        const own_entry *own = &self->own[k];
+        const bool is_rare = own->repeats >= HALF;
+        const double cancelling = is_rare ? (self->rows - 1) * own->repeated * own->repeated : 0;
+        moments *sums = self->sums->of[k];
 
-        self->sums[ENTRIES + 2 * k] += g.sum / P2PI_SLOPE_DRAWS;
-        self->sums[ENTRIES + 2 * k + 1] += g.squares / P2PI_SLOPE_DRAWS + (self->batch - 1) * variance;
-        if (self->own[k].repeats >= HALF)
-            self->sums[ENTRIES + 2 * k + 1] += (self->rows - 1) * self->own[k].repeated * self->own[k].repeated;
-        uncorrelated += self->own[k].direction * self->own[k].direction * variance;
+        add_moments(&sums[DRAWS], own->g.sum / P2PI_SLOPE_DRAWS,
+                    sqrt(row_square(self, own->g, P2PI_SLOPE_DRAWS) + cancelling));
+        if (is_rare)
+            sums[LATE].size = NAN;
+        else if (has_late)
+            add_moments(&sums[LATE], own->late.sum / self->late, sqrt(row_square(self, own->late, self->late)));
+        uncorrelated += own->direction * own->direction * variance_of(own->g, P2PI_SLOPE_DRAWS);
     }
-    self->sums[SITES]++;
-    self->sums[CORRELATIONS] += uncorrelated > 0 ? variance_of(self->along, HALF) / uncorrelated : 1;
+    self->sums->sites++;
+    self->sums->late_variances += has_late ? 1 / (self->late * self->batch) : INFINITY;
+    self->sums->correlations += uncorrelated > 0 ? variance_of(self->along, HALF) / uncorrelated : 1;
 }
 
 /* The first half of the draws fixes a direction, and the second half samples the slope along it. */
@@ -147,11 +204,17 @@ p2pi_slope_test_sums(const p2pi_slope_test *self)
 void
 p2pi_slope_test_add(p2pi_slope_test *self, const uint8_t *sums)
 {
-    for (size_t k = 0; k < ENTRIES + 2 * self->dim; k++) {
-        double term;
+    site_sums head;
 
-        memcpy(&term, sums + k * sizeof term, sizeof term);
-        self->sums[k] += term;
+    memcpy(&head, sums, sizeof head);
+    self->sums->sites += head.sites;
+    self->sums->correlations += head.correlations;
+    self->sums->late_variances += head.late_variances;
+    for (size_t i = 0; i < SAMPLES * self->dim; i++) {
+        moments term;
+
+        memcpy(&term, sums + sizeof head + i * sizeof term, sizeof term);
+        add_moments(&self->sums->of[i / SAMPLES][i % SAMPLES], term.mean, term.size);
     }
 }
 
@@ -162,21 +225,96 @@ p2pi_slope_test_add(p2pi_slope_test *self, const uint8_t *sums)
 double
 p2pi_slope_test_steepness(const p2pi_slope_test *self, size_t sites)
 {
-    const double n = self->sums[SITES], rows = n * P2PI_SLOPE_DRAWS * self->batch;
+    const double n = self->sums->sites, rows = n * P2PI_SLOPE_DRAWS * self->batch;
     double total = 0, entries = 0;
 
     if (sites == 0 || n != (double)sites)
         return NAN;
     for (size_t k = 0; k < self->dim; k++) {
-        const double mean = self->sums[ENTRIES + 2 * k] / n, square = self->sums[ENTRIES + 2 * k + 1] / n;
+        const moments m = self->sums->of[k][DRAWS];
 
-        if (square != 0)
-            total += mean * mean / square - 1 / rows;
-        entries += square != 0;
+        if (m.size != 0)
+            total += ratio_of(self, m) - 1 / rows;
+        entries += m.size != 0;
     }
     if (total < SIGNIFICANT * sqrt(2 * entries) / rows)
         return 0;
-    return total / fmax(1, self->sums[CORRELATIONS] / n);
+    return total / fmax(1, self->sums->correlations / n);
+}
+
+/* Returns the steepness of entry k, or 0 if it is slight or could be sampling noise. */
+static double
+entry_steepness(const p2pi_slope_test *self, size_t k)
+{
+    const double n = self->sums->sites;
+    const double noise[SAMPLES] = { pow(DRAWS_SIGNIFICANT, 2) / (n * P2PI_SLOPE_DRAWS * self->batch),
+                                    pow(SIGNIFICANT, 2) * self->sums->late_variances / (n * n) };
+    double largest = 0;
+
+    for (size_t sample = 0; sample < SAMPLES; sample++) {
+        const double ratio = ratio_of(self, self->sums->of[k][sample]);
+
+        if (ratio > fmax(SLIGHT, noise[sample]))
+            largest = fmax(largest, ratio);
+    }
+    return largest;
+}
+
+/* A neural network cannot start with equal weights, because its units would stay identical. */
+static bool
+may_be_network(p2p_view start)
+{
+    for (size_t k = 1; start.data != NULL && k < start.dim; k++)
+        if (p2p_vec_get(start, k) != p2p_vec_get(start, 0))
+            return true;
+    return start.data == NULL;
+}
+
+/* Insert entry k by its steepness. If the list is full, its last entry drops out. */
+static void
+insert_missed(const p2pi_slope_test *self, size_t k, p2pi_missed_entries *list)
+{
+    uint32_t i = list->count;
+
+    for (; i > 0 && entry_steepness(self, list->at[i - 1]) < entry_steepness(self, k); i--)
+        if (i < P2PI_NAMED_ENTRIES)
+            list->at[i] = list->at[i - 1];
+    if (i < P2PI_NAMED_ENTRIES)
+        list->at[i] = (uint32_t)k;
+    list->count += list->count < P2PI_NAMED_ENTRIES;
+}
+
+/*
+ * With widely spread scales, an entry with small gradients moves too slowly, and one with large gradients oscillates.
+ * In a possible neural network only the former counts, because a slope in the others merely shows that the run was
+ * short. Its slope must also lead away from 0, because weight decay makes the gradients of unused weights small.
+ * Rare features have small gradients in any unit, and are ignored.
+ */
+p2pi_missed_entries
+p2pi_slope_test_missed(const p2pi_slope_test *self, size_t sites, p2p_view start, p2p_view x)
+{
+    const bool is_cautious = may_be_network(start);
+    p2pi_missed_entries missed = { 0 };
+    double least = INFINITY, largest = 0, count = 0;
+
+    if (self->sums->sites != (double)sites)
+        return missed;
+    for (size_t k = 0; k < self->dim; k++) {
+        largest = fmax(largest, self->sums->of[k][DRAWS].size);
+        if (!isnan(self->sums->of[k][LATE].size))
+            least = fmin(least, self->sums->of[k][DRAWS].size);
+    }
+    for (size_t k = 0; k < self->dim; k++) {
+        const moments *m = self->sums->of[k];
+        const bool is_stuck = largest > NETWORK_SPREAD * m[DRAWS].size && m[DRAWS].mean * p2p_vec_get(x, k) < 0;
+
+        if (isnan(m[LATE].size) || !(is_cautious ? is_stuck : largest > WIDE_SPREAD * least) ||
+            entry_steepness(self, k) == 0)
+            continue;
+        insert_missed(self, k, &missed);
+        count++;
+    }
+    return is_cautious && count < NETWORK_SHARE * (double)self->dim ? (p2pi_missed_entries){ 0 } : missed;
 }
 
 bool
