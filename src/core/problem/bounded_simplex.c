@@ -102,7 +102,8 @@ p2pi_bounded_simplex_shift(const p2pi_bounded_simplex *self, const double *steps
         }
         if (weight == 0)
             break;
-        theta = excess / weight;
+        /* If the steps differ greatly, rounding can fix an entry too early, and put theta outside the bracket. */
+        theta = p2pi_clip(excess / weight, low, high);
         for (size_t k = 0; k < y.dim; k++) {
             const simplex_entry e = entry_of(self, steps, y, k);
             const double moved = e.y - theta * e.step;

@@ -81,6 +81,7 @@ p2pi_row_norm_probes_project(const p2pi_row_norm_probes *self, p2p_vec out)
     set_projection_steps(self);
     P2P_TRY(p2pi_prox_with_steps(self->problem, self->steps, self->y, out));
     p2p_vec_convert(out, view(out.dim, self->y));
+    p2pi_limits_restore_totals(self->problem, out); /* the projection of a long probe loses digits */
     return P2P_OK;
 }
 
