@@ -102,6 +102,9 @@ class Lagrangian(Objective):
     def value(self, z: np.ndarray) -> float:
         return super().value(z[: self._constraints.dim])
 
+    def gradient_warning(self, start: np.ndarray, x: np.ndarray, set: str | None = None, layers: Any = None) -> str:
+        return super().gradient_warning(start[: self._constraints.dim], x[: self._constraints.dim])
+
     def hidden_entry(self, others: list[Objective], z: np.ndarray, tolerance: float | None) -> int | None:
         return super().hidden_entry(others, z[: self._constraints.dim], None)  # f may decrease across a constraint
 

@@ -63,6 +63,7 @@ class InProcessCall:
     def __init__(self, objectives: list[Objective], observer: Observer, x0: np.ndarray) -> None:
         self._objectives, self._observer, self._x = objectives, observer, x0.copy()
         self._cancel, self._error = ffi.new("int *"), None
+        self.rank = 0
         self.ends: dict[
             int, tuple[str, list[int]]
         ] = {}  # the reason and the missing ranks of each node with a result
@@ -75,8 +76,8 @@ class InProcessCall:
         layers: Any = None,
         convexity: float = 0,
         **bounds: Any,
-    ) -> tuple[Ending, int]:
-        """Return the ending that stands for the whole swarm, and the rank of its node."""
+    ) -> Ending:
+        """Return the ending that stands for the whole swarm, and store the rank of its node."""
         x, rows, verdict = self._x, _layer_table(layers or {}, {}), sized("p2p_verdict")
         links, on_end = sized("p2p_sim_links", **simulation._links), self._wrap("p2p_report_fn", self._on_end)
         details = ffi.new("p2p_solve_details *", dict(defaults=simulation.swarm.handle, links=links, on_end=on_end))
@@ -98,9 +99,10 @@ class InProcessCall:
         # A callback that is blamed without having raised an exception has returned numbers that are not finite.
         check(lib.P2P_EDIVERGED if status == lib.P2P_EUSER else status)
         self._observer.show(verdict.rounds, x.copy())
-        reason, missing = self.ends[details.rank]
+        self.rank = details.rank
+        reason, missing = self.ends[self.rank]
         tolerated = lib.p2p_swarm_tolerated(simulation.swarm.handle)
-        return Ending(x, verdict_of(verdict, missing, tolerated), reason), details.rank
+        return Ending(x, verdict_of(verdict, missing, tolerated), reason)
 
     def _wrap(self, signature: str, function: Callable[..., Any], failure: int | None = None) -> Any:
         return ffi.callback(signature, function, error=failure, onerror=self._fail)

@@ -7,6 +7,8 @@ from typing import Any
 
 from ._library import ffi, lib, text
 
+WRONG_GRADIENT = "the gradient does not agree with the objective"  # as in the library's messages
+
 
 class ToleranceWarning(RuntimeWarning):
     """The run ended before it met its tolerance, or without the check that it required."""
@@ -48,6 +50,7 @@ class Verdict:
     had_standby: bool  #: a slow link was put on standby, so the result depends on timing
     skipped_gradients: int  #: minibatch gradients of this process's nodes that were not finite; see p2popt-sgd(7)
     clipped_gradients: int  #: those that were clipped because they were far larger than the recent ones
+    has_wrong_gradient: bool  #: the gradient of one of this process's nodes clearly disagrees with its objective
     success: bool  #: the result passed a check, or a training run or one with `tolerance=0` showed no failure
     _text: str = dataclasses.field(repr=False)
 
@@ -60,7 +63,7 @@ def verdict_of(v: Any, missing: Iterable[int], tolerated: int = 0) -> Verdict:
 
     tolerated: the number of sites that a successful result may lack.
     """
-    line = lib.p2p_verdict_full_text(v)
+    line = lib.p2p_verdict_text_sized(v, v.size)
     words = text(lib.p2p_outcome_name(v.outcome)), text(lib.p2p_measure_name(v.measure)) if v.measure else None
     layer = ffi.string(v.layer).decode(errors="ignore") or None
     sites = v.sites - v.missing_count, tuple(missing) if v.missing_count else ()
@@ -95,9 +98,16 @@ def verdict_of(v: Any, missing: Iterable[int], tolerated: int = 0) -> Verdict:
         bool(v.had_standby),
         v.skipped_gradients,
         v.clipped_gradients,
+        bool(v.has_wrong_gradient),
         bool(lib.p2p_verdict_is_success(v, tolerated)),
         text(line.s),
     )
+
+
+def with_text(verdict: Verdict, line: str, **changes: Any) -> Verdict:
+    """Return a changed verdict with this text, which still begins with any warning about the gradient."""
+    changed = dataclasses.replace(verdict, **changes)
+    return dataclasses.replace(changed, _text=f"{WRONG_GRADIENT}; {line}" if changed.has_wrong_gradient else line)
 
 
 def warn_unless_converged(verdict: Verdict, rounds: int, stacklevel: int) -> None:

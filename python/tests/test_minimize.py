@@ -87,10 +87,14 @@ def test_a_long_difference_does_not_see_a_distant_slope():
     assert p2popt.minimize([lambda x: np.pi + max(x[0] - 5, 0)], [1]).x == 1
 
 
-@pytest.mark.parametrize("fun", [lambda x: x @ x, lambda x: np.nan])
-def test_a_wrong_gradient_gives_a_warning(fun):
-    with pytest.warns(RuntimeWarning, match="the gradient contradicts fun at the initial point"):
-        p2popt.minimize([fun], [1, 2], jac=[lambda x: x - 0.1])
+def test_a_wrong_gradient_gives_a_warning():
+    with pytest.warns(RuntimeWarning, match="the gradient does not agree with the objective"):
+        p2popt.minimize([lambda x: x @ x], [1, 2], jac=[lambda x: x - 0.1])
+
+
+def test_a_value_that_is_not_a_number_gives_a_warning():
+    with pytest.warns(RuntimeWarning, match="fun is NaN at the initial point"):
+        p2popt.minimize([lambda x: np.nan], [1, 2], jac=[lambda x: x - 0.1])
 
 
 def test_tol_and_maxiter_end_the_run():

@@ -108,7 +108,7 @@ summary_print_run(const summary_run *run)
 void
 summary_print_verdict(const p2p_verdict *verdict)
 {
-    const p2p_text text = p2p_verdict_full_text(verdict);
+    const p2p_text text = p2p_verdict_text(verdict);
 
     if (strcmp(text.s, p2p_outcome_name(verdict->outcome)) != 0)
         summary_field("Verdict", "%s", text.s);

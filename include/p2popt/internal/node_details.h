@@ -251,8 +251,6 @@ P2P_API int p2p_verdict_has_posts(const p2p_verdict *self);
 P2P_API int p2p_verdict_covers(const p2p_verdict *self, size_t rank);
 /** Return 1 if the run has a certificate, even one above the tolerance, and it or the refit leaves out site `rank`. */
 P2P_API int p2p_verdict_excludes(const p2p_verdict *self, size_t rank);
-/** As p2p_verdict_text for a verdict of this release, whose text also names the sites that the refit omits. */
-P2P_API p2p_text p2p_verdict_full_text(const p2p_verdict *self);
 /** Return the site with the largest influence if that is unusually large, and otherwise -1. */
 P2P_API int p2p_verdict_influential_site(const p2p_verdict *self);
 

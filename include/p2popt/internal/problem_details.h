@@ -60,6 +60,15 @@ P2P_API p2p_status p2p_problem_duality_gap(p2p_problem *self, p2p_view z, p2p_vi
  */
 P2P_API p2p_status p2p_problem_check(p2p_problem *self, p2p_view x, double h, double *worst);
 
+/**
+ * Compare the full gradient with the objective at feasible points near x, in any units. This costs one gradient and
+ * three values if they agree, and at most three times as much otherwise.
+ *
+ * @param start the initial point, which helps to give each entry a magnitude.
+ * @return a warning if they clearly disagree. The text is empty otherwise, and if an oracle fails.
+ */
+P2P_API p2p_text p2p_problem_gradient_warning(p2p_problem *self, p2p_view start, p2p_view x);
+
 #ifdef __cplusplus
 }
 #endif

@@ -19,4 +19,7 @@ typedef bool p2pi_accepts_fn(void *user, const p2pi_description *values, const p
 void p2pi_advise(const p2p_swarm *swarm, const p2p_method *refused, const p2p_problem *problem,
                  p2pi_accepts_fn *accepts, void *user);
 
+/** The beginning of each log line, verdict or error about a wrong gradient; see p2p_problem_gradient_warning. */
+#define P2PI_WRONG_GRADIENT "the gradient does not agree with the objective"
+
 #endif

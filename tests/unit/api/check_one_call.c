@@ -819,6 +819,57 @@ START_TEST(the_reports_name_the_default_method)
 }
 END_TEST
 
+enum { CYCLE_DIM = 6 };
+
+static p2p_status
+cycle_value(void *user, size_t rank, const double *x, double *f)
+{
+    (void)user;
+    *f = 0;
+    for (size_t k = 0; k < CYCLE_DIM; k++)
+        *f += (double)(k + 1) * pow(x[k] - (double)rank, 2) + x[k] * x[(k + 1) % CYCLE_DIM];
+    return P2P_OK;
+}
+
+typedef struct {
+    double factor_of_entry_3, sign; /* 2 and 1 are correct */
+    const char *beginning;
+} cycle_mistake;
+
+static p2p_status
+cycle_gradient(void *user, size_t rank, const double *x, double *g)
+{
+    const cycle_mistake *mistake = user;
+
+    for (size_t k = 0; k < CYCLE_DIM; k++) {
+        const double own = (k == 3 ? mistake->factor_of_entry_3 : 2) * (double)(k + 1) * (x[k] - (double)rank);
+
+        g[k] = mistake->sign * (own + x[(k + 1) % CYCLE_DIM] + x[(k + CYCLE_DIM - 1) % CYCLE_DIM]);
+    }
+    return P2P_OK;
+}
+
+START_TEST(the_verdict_begins_with_a_wrong_gradient)
+{
+    cycle_mistake mistakes[] = { { 2, 1, "converged" },
+                                 { 1, 1, "the gradient does not agree with the objective; converged" },
+                                 { 1, -1, "the gradient does not agree with the objective; not converged" } };
+    const p2p_solve_config problem = { .size = sizeof problem,
+                                       .dim = CYCLE_DIM,
+                                       .gradient = cycle_gradient,
+                                       .value = cycle_value,
+                                       .user = &mistakes[_i] };
+    p2p_verdict verdict = { .size = sizeof verdict };
+    double x[CYCLE_DIM] = { 0 };
+
+    ck_ok(p2p_solve_in_process(&problem, 4, x, &verdict));
+    const p2p_text text = p2p_verdict_text(&verdict);
+
+    ck_assert_msg(strstr(text.s, mistakes[_i].beginning) == text.s, "%s", text.s);
+    ck_assert_uint_eq(verdict.has_wrong_gradient, _i > 0);
+}
+END_TEST
+
 Suite *
 one_call_suite(void)
 {
@@ -845,6 +896,7 @@ one_call_suite(void)
     tcase_add_loop_test(all, a_rise_allows_for_the_prox_and_for_rounding, 0, 5);
     tcase_add_loop_test(all, the_objective_includes_the_regulariser_with_and_without_convergence, 0, 2);
     tcase_add_loop_test(all, a_stop_returns_the_latest_iterate, 0, 2);
+    tcase_add_loop_test(all, the_verdict_begins_with_a_wrong_gradient, 0, 3);
     suite_add_tcase(suite, all);
     tcase_set_tags(files, "all-parts"); /* the small library cannot read swarm.yaml */
     tcase_add_loop_test(files, real_nodes_report_their_run, 0, 2);
