@@ -36,6 +36,11 @@ def test_raw_columns_fail_with_the_entries_and_a_remedy(start):
     assert ", ".join(map(str, result.verdict.growing)) in result.message and "rescale" in result.message
 
 
+def test_an_oscillating_entry_is_named():
+    result = regression(Z * [1, 1, 1, 1, 1000, 1])
+    assert not result.success and 4 in result.verdict.growing
+
+
 def test_standardised_columns_succeed_and_a_short_run_does_not_blame_them():
     assert regression(Z).success and not regression(Z, rounds=30).verdict.growing
 

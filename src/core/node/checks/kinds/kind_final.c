@@ -13,6 +13,7 @@
  *
  * A wave is one broadcast (START, POINT, END) or convergecast (ITERATES, GRADIENTS) over the check's spanning tree.
  */
+#include "core/base/keep_alive.h"
 #include "core/node/checks/kinds/check_kinds.h"
 #include "core/node/checks/waves/check_waves.h"
 #include "core/problem/bound.h"
@@ -123,7 +124,15 @@ wants_gradient(const p2pi_checker *self)
 static uint32_t
 draw_of(const p2pi_checker *self)
 {
-    return P2P_ALL_SAMPLES - QUESTIONS + self->final->question;
+    const unsigned question = self->final->question;
+
+    return question < QUESTIONS ? P2P_ALL_SAMPLES - QUESTIONS + question : P2P_ALL_SAMPLES - 1 - question;
+}
+
+static p2p_view
+known_start(const p2pi_checker *self)
+{
+    return self->final->has_start ? p2p_view_of(self->final->start) : p2p_nothing;
 }
 
 /*
@@ -134,6 +143,7 @@ static void
 take_answer(p2pi_checker *self, double value)
 {
     const int score = self->final->question == AT_START ? P2PI_SCORE_START_VALUE : P2PI_SCORE_VALUE;
+    bool needs_more = self->final->question == AT_START;
 
     if (wants_value(self)) {
         self->scores.of[score].sum += value;
@@ -142,11 +152,13 @@ take_answer(p2pi_checker *self, double value)
     if (wants_gradient(self)) {
         if (self->final->has_guard)
             p2pi_gradient_guard_apply(&self->final->guard, self->work);
-        p2pi_slope_test_take(self->slopes, self->final->question - AT_MEAN, p2p_view_of(self->work));
+        /* An application-driven loop answers once per hop, so additional draws would take too long. */
+        needs_more = p2pi_slope_test_take(self->slopes, self->final->question - AT_MEAN, p2p_view_of(self->work),
+                                          p2pi_check_asks_application(self) ? p2p_nothing : known_start(self));
     }
     self->final->question++;
     self->sums.given_value = NAN;
-    if (!wants_value(self) && (!wants_gradient(self) || self->final->question == QUESTIONS))
+    if (!needs_more)
         self->sums.need = P2PI_NEEDS_NOTHING;
 }
 
@@ -207,6 +219,7 @@ compute_answers(p2pi_checker *self, p2p_view x)
         if (wants_gradient(self))
             P2P_TRY(compute_gradient(self));
         take_answer(self, compute_value(self));
+        p2pi_keep_alive();
     }
     return P2P_OK;
 }
@@ -312,10 +325,9 @@ conclude(p2pi_checker *self, uint64_t bits, p2pi_judgement *j)
     (void)bits;
     if (slopes != NULL) {
         const size_t sites = (size_t)self->s->contributors;
-        const p2p_view start = self->final->has_start ? p2p_view_of(self->final->start) : p2p_nothing;
 
         self->scores.of[P2PI_SCORE_STEEPNESS] = (p2pi_score){ p2pi_slope_test_steepness(slopes, sites), 1 };
-        self->scores.missed = p2pi_slope_test_missed(slopes, sites, start, p2p_view_of(self->point));
+        self->scores.missed = p2pi_slope_test_missed(slopes, sites, known_start(self), p2p_view_of(self->point));
         j->result.findings.unsolved = self->scores.missed.count > 0 ? self->scores.missed.at[0] + 1 : 0;
     }
     j->result.nodes = (uint32_t)self->s->contributors;

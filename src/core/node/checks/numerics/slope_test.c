@@ -12,6 +12,7 @@
 #include <string.h>
 
 enum {
+    MORE_DRAWS = 256,            /* replaces P2PI_SLOPE_DRAWS if the scales differ widely */
     HALF = P2PI_SLOPE_DRAWS / 2, /* the first draws give a direction, and the others measure the noise along it */
     USUAL_BATCH = 16             /* minibatch size assumed if the application declares none */
 };
@@ -25,7 +26,7 @@ static const double SIGNIFICANT = 3;
  * The following constants were chosen empirically. One entry has a slope if its steepness exceeds SLIGHT and is
  * significant. The draws need more standard errors, because in the rounds the steps cancel most of the noise.
  */
-static const double SLIGHT = 2e-4, DRAWS_SIGNIFICANT = 5;
+static const double SLIGHT = 2e-4, DRAWS_SIGNIFICANT = 4;
 /* Entries differ in scale if the sizes of their gradients differ by this factor. */
 static const double WIDE_SPREAD = 30;
 /* Saturated units give a healthy neural network a far wider spread, but with a slope in only a few of its entries. */
@@ -41,8 +42,8 @@ typedef struct {
 
 typedef struct {
     double sites, correlations;
-    double late_variances; /* the sum of 1 / rows of the last rounds; infinite if a site has none */
-    moments of[][SAMPLES]; /* by entry. The LATE size is NaN if most minibatches of some site lack the entry */
+    double variances[SAMPLES]; /* the sum of 1 / rows; infinite if a site has none */
+    moments of[][SAMPLES];     /* by entry. The LATE size is NaN if most minibatches of some site lack the entry */
 } site_sums;
 
 typedef struct {
@@ -145,7 +146,7 @@ p2pi_slope_test_begin(p2pi_slope_test *self)
  * exactly the ratio that the steepness subtracts. Test: test_rare_features_under_a_penalty_are_not_steep.
  */
 static void
-add_own_terms(p2pi_slope_test *self)
+add_own_terms(p2pi_slope_test *self, double draws)
 {
     double uncorrelated = 0; /* the variance along the direction, if the entries were independent */
     const bool has_late = self->late >= P2PI_SLOPE_DRAWS;
@@ -153,32 +154,59 @@ add_own_terms(p2pi_slope_test *self)
     for (size_t k = 0; k < self->dim; k++) {
         const own_entry *own = &self->own[k];
         const bool is_rare = own->repeats >= HALF;
-        const double cancelling = is_rare ? (self->rows - 1) * own->repeated * own->repeated : 0;
+        const double cancelling =
+            is_rare ? (self->rows * draws / P2PI_SLOPE_DRAWS - 1) * own->repeated * own->repeated : 0;
         moments *sums = self->sums->of[k];
 
-        add_moments(&sums[DRAWS], own->g.sum / P2PI_SLOPE_DRAWS,
-                    sqrt(row_square(self, own->g, P2PI_SLOPE_DRAWS) + cancelling));
+        add_moments(&sums[DRAWS], own->g.sum / draws, sqrt(row_square(self, own->g, draws) + cancelling));
         if (is_rare)
             sums[LATE].size = NAN;
         else if (has_late)
             add_moments(&sums[LATE], own->late.sum / self->late, sqrt(row_square(self, own->late, self->late)));
-        uncorrelated += own->direction * own->direction * variance_of(own->g, P2PI_SLOPE_DRAWS);
+        uncorrelated += own->direction * own->direction * variance_of(own->g, draws);
     }
     self->sums->sites++;
-    self->sums->late_variances += has_late ? 1 / (self->late * self->batch) : INFINITY;
+    self->sums->variances[DRAWS] += 1 / (draws * self->batch);
+    self->sums->variances[LATE] += has_late ? 1 / (self->late * self->batch) : INFINITY;
     self->sums->correlations += uncorrelated > 0 ? variance_of(self->along, HALF) / uncorrelated : 1;
 }
 
-/* The first half of the draws fixes a direction, and the second half samples the slope along it. */
-void
-p2pi_slope_test_take(p2pi_slope_test *self, unsigned draw, p2p_view g)
+/* A neural network cannot start with equal weights, because its units would stay identical. */
+static bool
+may_be_network(p2p_view start)
+{
+    for (size_t k = 1; start.data != NULL && k < start.dim; k++)
+        if (p2p_vec_get(start, k) != p2p_vec_get(start, 0))
+            return true;
+    return start.data == NULL;
+}
+
+static bool
+has_wide_spread(const p2pi_slope_test *self)
+{
+    double least = INFINITY, largest = 0;
+
+    for (const own_entry *own = self->own; own < self->own + self->dim; own++) {
+        largest = fmax(largest, own->g.squares);
+        if (own->repeats < HALF)
+            least = fmin(least, own->g.squares);
+    }
+    return largest > WIDE_SPREAD * WIDE_SPREAD * least;
+}
+
+/*
+ * The first half of the usual draws fixes a direction, and the second half samples the slope along it. An entry with
+ * large gradients oscillates, so the last rounds do not show its final error, and only more draws can measure it.
+ */
+bool
+p2pi_slope_test_take(p2pi_slope_test *self, unsigned draw, p2p_view g, p2p_view start)
 {
     double slope = 0;
 
     for (size_t k = 0; k < self->dim; k++) {
         draw_sums *own = &self->own[k].g;
 
-        if (draw > 0 && p2p_vec_get(g, k) == self->own[k].last) {
+        if (draw > 0 && draw < P2PI_SLOPE_DRAWS && p2p_vec_get(g, k) == self->own[k].last) {
             self->own[k].repeated = self->own[k].last;
             self->own[k].repeats++;
         }
@@ -189,10 +217,14 @@ p2pi_slope_test_take(p2pi_slope_test *self, unsigned draw, p2p_view g)
         if (draw + 1 == HALF && own->squares > 0)
             self->own[k].direction = own->sum / own->squares;
     }
-    if (draw >= HALF)
+    if (draw >= HALF && draw < P2PI_SLOPE_DRAWS)
         add_to(&self->along, slope);
-    if (draw + 1 == P2PI_SLOPE_DRAWS)
-        add_own_terms(self);
+    const bool is_last =
+        draw + 1 == MORE_DRAWS || (draw + 1 == P2PI_SLOPE_DRAWS && (may_be_network(start) || !has_wide_spread(self)));
+
+    if (is_last)
+        add_own_terms(self, draw + 1);
+    return !is_last;
 }
 
 const void *
@@ -209,7 +241,8 @@ p2pi_slope_test_add(p2pi_slope_test *self, const uint8_t *sums)
     memcpy(&head, sums, sizeof head);
     self->sums->sites += head.sites;
     self->sums->correlations += head.correlations;
-    self->sums->late_variances += head.late_variances;
+    self->sums->variances[DRAWS] += head.variances[DRAWS];
+    self->sums->variances[LATE] += head.variances[LATE];
     for (size_t i = 0; i < SAMPLES * self->dim; i++) {
         moments term;
 
@@ -225,7 +258,7 @@ p2pi_slope_test_add(p2pi_slope_test *self, const uint8_t *sums)
 double
 p2pi_slope_test_steepness(const p2pi_slope_test *self, size_t sites)
 {
-    const double n = self->sums->sites, rows = n * P2PI_SLOPE_DRAWS * self->batch;
+    const double n = self->sums->sites, rows = n * n / self->sums->variances[DRAWS];
     double total = 0, entries = 0;
 
     if (sites == 0 || n != (double)sites)
@@ -247,27 +280,16 @@ static double
 entry_steepness(const p2pi_slope_test *self, size_t k)
 {
     const double n = self->sums->sites;
-    const double noise[SAMPLES] = { pow(DRAWS_SIGNIFICANT, 2) / (n * P2PI_SLOPE_DRAWS * self->batch),
-                                    pow(SIGNIFICANT, 2) * self->sums->late_variances / (n * n) };
+    const double errors[SAMPLES] = { DRAWS_SIGNIFICANT, SIGNIFICANT };
     double largest = 0;
 
     for (size_t sample = 0; sample < SAMPLES; sample++) {
         const double ratio = ratio_of(self, self->sums->of[k][sample]);
 
-        if (ratio > fmax(SLIGHT, noise[sample]))
+        if (ratio > fmax(SLIGHT, pow(errors[sample] / n, 2) * self->sums->variances[sample]))
             largest = fmax(largest, ratio);
     }
     return largest;
-}
-
-/* A neural network cannot start with equal weights, because its units would stay identical. */
-static bool
-may_be_network(p2p_view start)
-{
-    for (size_t k = 1; start.data != NULL && k < start.dim; k++)
-        if (p2p_vec_get(start, k) != p2p_vec_get(start, 0))
-            return true;
-    return start.data == NULL;
 }
 
 /* Insert entry k by its steepness. If the list is full, its last entry drops out. */

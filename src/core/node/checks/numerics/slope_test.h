@@ -38,8 +38,11 @@ p2pi_slope_test *p2pi_slope_test_new(p2pi_arena *arena, size_t dim, size_t batch
 void p2pi_slope_test_note(p2pi_slope_test *self, p2p_view g);
 /** Forget the draws and the sums of other sites. */
 void p2pi_slope_test_begin(p2pi_slope_test *self);
-/** Record gradient number `draw`, counting from 0. The last one adds this site's terms to the sums. */
-void p2pi_slope_test_take(p2pi_slope_test *self, unsigned draw, p2p_view g);
+/**
+ * Record gradient number `draw`, counting from 0. Returns false for the last one, which adds this site's terms to the
+ * sums. There are P2PI_SLOPE_DRAWS unless the variables are badly scaled, which takes x_0 as `start` to tell.
+ */
+bool p2pi_slope_test_take(p2pi_slope_test *self, unsigned draw, p2p_view g, p2p_view start);
 
 /** The sums, as they travel in a packet. */
 size_t p2pi_slope_test_bytes(size_t dim);
