@@ -38,7 +38,7 @@ F32_ACCURACY, F64_ACCURACY = 1e-2, 1e-4
 PADDED_DIM = 130  # just above the size up to which every problem gets a dense matrix
 FIRST_LARGE_SEED, FIRST_BORDERLINE_SEED, FIRST_RAY_SEED = 1_000_000, 500_000, 2_000_000
 LARGE_DIMS = 1100, 3000
-FIRST_SGD_SEED, SGD_ACCURACY = 9_000_000, 0.02
+FIRST_SGD_SEED = 9_000_000
 # The large seeds are cheap ones that cover every family, both precisions, and an infeasible and an unbounded problem.
 SAMPLE = [*range(30), *(FIRST_LARGE_SEED + k for k in (3, 9, 10, 13, 14, 25, 38, 57, 126, 144))]
 SAMPLE += [FIRST_BORDERLINE_SEED + k for k in range(1, 13, 2)]
@@ -60,7 +60,8 @@ SAMPLE += [950091]
 SAMPLE += [830188, 560103, 560341]
 # A descent attempt follows the ray of an unbounded problem.
 SAMPLE += [FIRST_RAY_SEED + k for k in range(4)]
-SAMPLE += [FIRST_SGD_SEED + k for k in range(8)]
+# SGD, with a faint slope, an oscillating entry, and an entry that is stuck on the wrong side of 0.
+SAMPLE += [FIRST_SGD_SEED + k for k in (0, 3, 4, 24, 1108, 2112)]
 # The name, the loss and its slope, as functions of the scores and the labels.
 LOSSES = [
     ("least-squares", lambda s, y: (s - y) ** 2 / 2, lambda s, y: s - y),
@@ -401,7 +402,8 @@ def minibatch_fit(case):
     start = 0.01 * random.normal(size=dim + 1) * ("random start" in case)
     parts = [functools.partial(gradient, rows) for rows in sites]
     result = p2popt.minimize(None, start, jac=parts, batch=batch, rounds=ROUNDS // 2, dtype=case.precision)
-    case.accuracy = SGD_ACCURACY
+    # A random start could be that of a neural network, for which the nodes must tolerate more; see p2popt-sgd(7).
+    case.accuracy = 0.1 if "random start" in case else 0.02
     # A success of SGD is only "approximate", but a wrong one must fail the test.
     return "converged" if result.success else "not converged", (loss(A @ result.x, y).mean() - best) / (
         constant - best

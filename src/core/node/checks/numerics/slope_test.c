@@ -309,7 +309,7 @@ insert_missed(const p2pi_slope_test *self, size_t k, p2pi_missed_entries *list)
 /*
  * With widely spread scales, an entry with small gradients moves too slowly, and one with large gradients oscillates.
  * In a possible neural network only the former counts, because a slope in the others merely shows that the run was
- * short. Its slope must also lead away from 0, because weight decay makes the gradients of unused weights small.
+ * short. Nor does a steep slope towards 0, which is how weight decay acts on weights that the network does not use.
  * Rare features have small gradients in any unit, and are ignored.
  */
 p2pi_missed_entries
@@ -328,7 +328,8 @@ p2pi_slope_test_missed(const p2pi_slope_test *self, size_t sites, p2p_view start
     }
     for (size_t k = 0; k < self->dim; k++) {
         const moments *m = self->sums->of[k];
-        const bool is_stuck = largest > NETWORK_SPREAD * m[DRAWS].size && m[DRAWS].mean * p2p_vec_get(x, k) < 0;
+        const bool is_decay = m[DRAWS].mean * p2p_vec_get(x, k) > 0 && p2pi_is_steep(ratio_of(self, m[DRAWS]));
+        const bool is_stuck = largest > NETWORK_SPREAD * m[DRAWS].size && !is_decay;
 
         if (isnan(m[LATE].size) || !(is_cautious ? is_stuck : largest > WIDE_SPREAD * least) ||
             entry_steepness(self, k) == 0)
