@@ -402,8 +402,7 @@ def minibatch_fit(case):
     start = 0.01 * random.normal(size=dim + 1) * ("random start" in case)
     parts = [functools.partial(gradient, rows) for rows in sites]
     result = p2popt.minimize(None, start, jac=parts, batch=batch, rounds=ROUNDS // 2, dtype=case.precision)
-    # A random start could be that of a neural network, for which the nodes must tolerate more; see p2popt-sgd(7).
-    case.accuracy = 0.1 if "random start" in case else 0.02
+    case.accuracy = 0.05  # sampling noise leaves up to 0.03 even on well-scaled columns
     # A success of SGD is only "approximate", but a wrong one must fail the test.
     return "converged" if result.success else "not converged", (loss(A @ result.x, y).mean() - best) / (
         constant - best
