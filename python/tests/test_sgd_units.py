@@ -36,8 +36,8 @@ def test_raw_columns_fail_with_the_entries_and_a_remedy(start):
     assert ", ".join(map(str, result.verdict.growing)) in result.message and "rescale" in result.message
 
 
-def test_an_oscillating_entry_is_named():
-    result = regression(Z * [1, 1, 1, 1, 1000, 1])
+def test_one_large_column_is_named():
+    result = regression(Z * [1, 1, 1, 1, 1e4, 1])
     assert not result.success and 4 in result.verdict.growing
 
 
