@@ -96,6 +96,13 @@ def test_a_large_penalty_may_give_a_constant(problem):
     assert result.model.predict(A) == pytest.approx(FAR.mean(), abs=0.2)
 
 
+def test_a_regression_network_continues_from_a_model_of_labels_with_another_spread():
+    problem, labels = "mlp:hidden=4,loss=squares", 1e-3 * SCORES
+    model = fit(A, labels, problem, rounds=50).model
+    later = fit(A, 3 * labels, problem, rounds=1, start=model, method="acold:step=1e-9")
+    assert later.model.predict(A) == pytest.approx(model.predict(A), abs=1e-6)
+
+
 def minimize(labels, nodes, start=0, has_loss=True, **settings):
     """Solve least squares with minibatch gradients. The rows are sorted by label, so the sites are
     strongly non-IID.

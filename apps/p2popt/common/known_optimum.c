@@ -50,9 +50,9 @@ static bool
 is_pooled(const char *spec)
 {
     const char *options = strchr(spec, ':');
+    const bool is_classifier = strncmp(spec, "logistic:", 9) == 0 || strncmp(spec, "softmax:", 8) == 0;
 
-    return (strncmp(spec, "logistic:", 9) == 0 || strncmp(spec, "softmax:", 8) == 0) &&
-           strstr(options, "weights=samples") != NULL && strstr(options, "lambda=") != NULL &&
+    return is_classifier && strstr(options, "weights=samples") != NULL && strstr(options, "lambda=") != NULL &&
            strstr(options, "l1=") == NULL;
 }
 

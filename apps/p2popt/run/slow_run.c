@@ -242,18 +242,19 @@ explain_graph(const slow_run *run, double gap, FILE *out)
 {
     const bool own_weights = (p2p_swarm_spec(run->swarm, "mixing")->traits & P2P_SPEC_FILE) != 0;
     const bool is_acold = strcmp(p2p_swarm_spec(run->swarm, "method")->row->name, "acold") == 0;
+    const char *method = is_acold ? "another method" : "--method acold";
 
     terminal_line(
         out,
         "slow: the spectral gap of the topology is only %.2g, which slows gossip down. Try %s, or more edges, as "
         "in --topology exponential",
-        gap, own_weights ? "--mixing metropolis" : first_remedy(run, is_acold ? "another method" : "--method acold"));
+        gap, own_weights ? "--mixing metropolis" : first_remedy(run, method));
 }
 
 static void
 explain_method(const slow_run *run, double condition, FILE *out)
 {
-    const bool is_single = strcmp(p2p_swarm_get(run->swarm, "dtype"), "f32") == 0;
+    const char *precision = strcmp(p2p_swarm_get(run->swarm, "dtype"), "f32") == 0 ? ", or --dtype f64" : "";
     const bool compresses = p2p_swarm_spec(run->swarm, "compressor")->traits & P2P_SPEC_COMPRESSES;
 
     if (run->rounds < SHORT_RUN && !run->has_stalled && !run->no_better)
@@ -266,9 +267,8 @@ explain_method(const slow_run *run, double condition, FILE *out)
         terminal_line(
             out,
             "slow: neither the condition number (about %.3g) nor the spectral gap explains the slow convergence. The "
-            "step size may be too large. Try p2popt tune%s%s%s%s",
-            condition, run->has_stalled ? "" : ", or more --rounds",
-            run->has_stalled && is_single ? ", or --dtype f64" : "", compresses ? ", or less compression" : "",
+            "step size may be too large. Try p2popt tune%s%s%s",
+            condition, run->has_stalled ? precision : ", or more --rounds", compresses ? ", or less compression" : "",
             run->method_named ? ", or --method auto" : "");
 }
 

@@ -13,7 +13,6 @@
  *
  * A wave is one broadcast (START, POINT, END) or convergecast (ITERATES, GRADIENTS) over the check's spanning tree.
  */
-#include "core/base/keep_alive.h"
 #include "core/node/checks/kinds/check_kinds.h"
 #include "core/node/checks/waves/check_waves.h"
 #include "core/problem/bound.h"
@@ -219,7 +218,6 @@ compute_answers(p2pi_checker *self, p2p_view x)
         if (wants_gradient(self))
             P2P_TRY(compute_gradient(self));
         take_answer(self, compute_value(self));
-        p2pi_keep_alive();
     }
     return P2P_OK;
 }

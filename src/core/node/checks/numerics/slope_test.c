@@ -38,12 +38,12 @@ enum { DRAWS, LATE, SAMPLES };
 /* The sum over the sites of their means, and the 2-norm of their root mean squares for single rows. */
 typedef struct {
     float mean, size;
-} moments;
+} entry_moments;
 
 typedef struct {
     double sites, correlations;
-    double variances[SAMPLES]; /* the sum of 1 / rows; infinite if a site has none */
-    moments of[][SAMPLES];     /* by entry. The LATE size is NaN if most minibatches of some site lack the entry */
+    double variances[SAMPLES];   /* the sum of 1 / rows; infinite if a site has none */
+    entry_moments of[][SAMPLES]; /* by entry. The LATE size is NaN if most minibatches of some site lack the entry */
 } site_sums;
 
 typedef struct {
@@ -89,14 +89,14 @@ row_square(const p2pi_slope_test *self, draw_sums g, double count)
 }
 
 static void
-add_moments(moments *self, double mean, double size)
+add_moments(entry_moments *self, double mean, double size)
 {
-    *self = (moments){ (float)(self->mean + mean), (float)hypot(self->size, size) };
+    *self = (entry_moments){ (float)(self->mean + mean), (float)hypot(self->size, size) };
 }
 
 /* Returns the squared mean over the mean square. */
 static double
-ratio_of(const p2pi_slope_test *self, moments m)
+ratio_of(const p2pi_slope_test *self, entry_moments m)
 {
     return m.size != 0 ? pow((double)m.mean / m.size, 2) / self->sums->sites : 0;
 }
@@ -104,7 +104,7 @@ ratio_of(const p2pi_slope_test *self, moments m)
 size_t
 p2pi_slope_test_bytes(size_t dim)
 {
-    return sizeof(site_sums) + dim * SAMPLES * sizeof(moments);
+    return sizeof(site_sums) + dim * SAMPLES * sizeof(entry_moments);
 }
 
 p2pi_slope_test *
@@ -156,7 +156,7 @@ add_own_terms(p2pi_slope_test *self, double draws)
         const bool is_rare = own->repeats >= HALF;
         const double cancelling =
             is_rare ? (self->rows * draws / P2PI_SLOPE_DRAWS - 1) * own->repeated * own->repeated : 0;
-        moments *sums = self->sums->of[k];
+        entry_moments *sums = self->sums->of[k];
 
         add_moments(&sums[DRAWS], own->g.sum / draws, sqrt(row_square(self, own->g, draws) + cancelling));
         if (is_rare)
@@ -244,7 +244,7 @@ p2pi_slope_test_add(p2pi_slope_test *self, const uint8_t *sums)
     self->sums->variances[DRAWS] += head.variances[DRAWS];
     self->sums->variances[LATE] += head.variances[LATE];
     for (size_t i = 0; i < SAMPLES * self->dim; i++) {
-        moments term;
+        entry_moments term;
 
         memcpy(&term, sums + sizeof head + i * sizeof term, sizeof term);
         add_moments(&self->sums->of[i / SAMPLES][i % SAMPLES], term.mean, term.size);
@@ -264,7 +264,7 @@ p2pi_slope_test_steepness(const p2pi_slope_test *self, size_t sites)
     if (sites == 0 || n != (double)sites)
         return NAN;
     for (size_t k = 0; k < self->dim; k++) {
-        const moments m = self->sums->of[k][DRAWS];
+        const entry_moments m = self->sums->of[k][DRAWS];
 
         if (m.size != 0)
             total += ratio_of(self, m) - 1 / rows;
@@ -327,7 +327,7 @@ p2pi_slope_test_missed(const p2pi_slope_test *self, size_t sites, p2p_view start
             least = fmin(least, self->sums->of[k][DRAWS].size);
     }
     for (size_t k = 0; k < self->dim; k++) {
-        const moments *m = self->sums->of[k];
+        const entry_moments *m = self->sums->of[k];
         const bool is_decay = m[DRAWS].mean * p2p_vec_get(x, k) > 0 && p2pi_is_steep(ratio_of(self, m[DRAWS]));
         const bool is_stuck = largest > NETWORK_SPREAD * m[DRAWS].size && !is_decay;
 
