@@ -8,7 +8,8 @@ the failures on problems with a solution: "lost" if the returned model is accura
 Seeds from 1000000 draw large sparse problems, most of which are so ill-conditioned that they need a Newton attempt.
 From 500000 and from 1500000, half of the seeds draw borderline cases instead: a start at one site's optimum, a solution
 that decays to zero, or a size next to a limit of p2popt-features(7). Seeds from 2000000 draw unbounded problems in
-single precision that are large and slow enough for a descent attempt.
+single precision that are large and slow enough for a descent attempt. Seeds from 5000000 draw the programs of
+programs_in_units.py.
 
 Seeds from 9000000 draw user-defined SGD on columns with units from 1e-7 to 1e7.
 
@@ -28,6 +29,7 @@ import tempfile
 import warnings
 
 import numpy as np
+import programs_in_units
 from scipy import optimize, sparse, special
 from scipy.sparse import linalg as sparse_linalg
 
@@ -37,6 +39,7 @@ NODES, ROUNDS = 3, 1000
 F32_ACCURACY, F64_ACCURACY = 1e-2, 1e-4
 PADDED_DIM = 130  # just above the size up to which every problem gets a dense matrix
 FIRST_LARGE_SEED, FIRST_BORDERLINE_SEED, FIRST_RAY_SEED = 1_000_000, 500_000, 2_000_000
+FIRST_UNITS_SEED = 5_000_000
 LARGE_DIMS = 1100, 3000
 FIRST_SGD_SEED = 9_000_000
 # The large seeds are cheap ones that cover every family, both precisions, and an infeasible and an unbounded problem.
@@ -62,6 +65,12 @@ SAMPLE += [830188, 560103, 560341]
 SAMPLE += [FIRST_RAY_SEED + k for k in range(4)]
 # SGD, with a faint slope, an oscillating entry, and an entry that is stuck on the wrong side of 0.
 SAMPLE += [FIRST_SGD_SEED + k for k in (0, 3, 4, 24, 1108, 2112)]
+# Programs in extreme units. In the first one, the multipliers can grow until their rounding errors hide the costs.
+SAMPLE += [FIRST_UNITS_SEED + k for k in range(40, 52)]
+# Half of the first Jacobian vanishes in the rounding errors of the costs.
+SAMPLE += [5000806, 5000880]
+# Rounding errors keep an entry of a degenerate solution away from 0.
+SAMPLE += [5000953]
 # The name, the loss and its slope, as functions of the scores and the labels.
 LOSSES = [
     ("least-squares", lambda s, y: (s - y) ** 2 / 2, lambda s, y: s - y),
@@ -82,6 +91,7 @@ class Case:
         self.ranks = self.random.permutation(NODES) if "ranks" in self else np.arange(NODES)
         self.has_newton_restart = self.has_lbfgs_restart = False
         self.dim = None  # the family chooses the size
+        self.rounds = None  # of the run, for comparisons between units
 
     def __contains__(self, name):
         return name in self.names
@@ -109,16 +119,17 @@ class Case:
         order = self.random.permutation(len(vector)) if "order" in self else slice(None)
         return matrix[:, order] @ vector[order]
 
-    def solve(self, operator, start, lower=None, game=False):
+    def solve(self, operator, start, lower=None, game=False, upper=np.inf):
         """Returns x and the outcome of a minimisation, or of a VI if `game` is set."""
         parts = [lambda x, rank=rank: operator(rank, x.astype(self.dtype)) for rank in self.ranks]
         settings = {"rounds": ROUNDS, "dtype": self.precision}
         if lower is not None and np.isfinite(lower).any():
-            settings["bounds"] = optimize.Bounds(lower, np.inf)
+            settings["bounds"] = optimize.Bounds(lower, upper)
         if game:
             result = p2popt.solve_vi(parts, start, **settings)
         else:
             result = p2popt.minimize(None, start, jac=parts, **settings)
+        self.rounds = result.verdict.rounds
         self.has_newton_restart = result.verdict.has_newton_restart
         self.has_lbfgs_restart = result.verdict.has_lbfgs_restart
         return result.x.astype(float), result.verdict.outcome
@@ -455,6 +466,8 @@ SUCCESSES = "converged", "stationary", "approximate"
 def family_of(seed):
     if seed >= FIRST_SGD_SEED:
         return minibatch_fit, ["scale", "shift", "sorted", "random start", "f32"]
+    if seed >= FIRST_UNITS_SEED:
+        return programs_in_units.FAMILIES[seed % len(programs_in_units.FAMILIES)]
     if seed >= FIRST_RAY_SEED:
         return unbounded_fit, ["ranks", "order", "f32"]
     is_large = seed >= FIRST_LARGE_SEED

@@ -12,6 +12,7 @@
 #include "core/preconditioner/newton/josephy_newton.h"
 
 #include "core/base/numeric/double_vectors.h"
+#include "core/preconditioner/vi/program_scales.h"
 #include "core/preconditioner/vi/vi_restarts.h"
 
 #include <float.h>
@@ -25,8 +26,6 @@
 enum { PATIENCE = 40, IDLE_STEPS_MAX = 3 };
 /* A minimisation makes progress if it halves its residual, or gets farther from its first point by this factor. */
 static const double FARTHER = 1.1;
-/* Passes of Ruiz's iteration. */
-enum { EQUILIBRATIONS = 8 };
 /* A residual within this many rounding errors of x has vanished. */
 enum { ROUNDINGS = 4 };
 /* The least damping, relative to the equilibrated Jacobian. It keeps the steps of a singular problem bounded. */
@@ -201,16 +200,7 @@ scaled_entry(const p2pi_josephy_newton *self, p2pi_nonzero e)
 static void
 equilibrate(const p2pi_josephy_newton *self)
 {
-    const p2pi_jacobian_sums *sums = &self->jacobian->sums;
-
-    for (int pass = 0; pass < EQUILIBRATIONS; pass++) {
-        memset(self->work, 0, dim_of(self) * sizeof *self->work);
-        for (size_t e = 0; e < sums->count; e++)
-            self->work[sums->entries[e].row] += fabs(scaled_entry(self, sums->entries[e]));
-        for (size_t i = 0; i < dim_of(self); i++)
-            if (isnormal(self->work[i]))
-                self->t[i] /= sqrt(self->work[i]);
-    }
+    p2pi_equilibrate(&self->jacobian->sums, self->weight, P2PI_ROW_SUMS, self->t, self->work);
 }
 
 /* ---- the subproblem */

@@ -10,6 +10,7 @@
 #include "core/preconditioner/vi/vi_restarts.h"
 
 #include "core/base/numeric/double_vectors.h"
+#include "core/preconditioner/vi/program_scales.h"
 
 #include <float.h>
 #include <math.h>
@@ -23,6 +24,8 @@ static const double FLOOR = 0.3;
 static const double PULL = 0.35;
 /* Number of undamped scaling passes at x_0. */
 enum { FIRST_PASSES = 4 };
+/* A Jacobian that was measured with poor scales may lack entries, so up to this many are fitted in turn. */
+enum { FITS_MAX = 3 };
 /* Probe length, as a fraction of the displacement in the last cycle. */
 static const double PROBE_SHARE = 0.01;
 /* Largest entry of a probe when there is no displacement, as a fraction of rms(x), or of 1 if x is 0. */
@@ -70,7 +73,7 @@ p2pi_huge_entry(p2p_dtype type)
 size_t
 p2pi_vi_restarts_bytes(size_t dim)
 {
-    return sizeof(p2pi_vi_progress) + 3 * dim * sizeof(double) + p2pi_row_norm_sums_bytes(dim);
+    return sizeof(p2pi_vi_progress) + 6 * dim * sizeof(double) + p2pi_row_norm_sums_bytes(dim);
 }
 
 p2pi_vi_restarts *
@@ -86,8 +89,11 @@ p2pi_vi_restarts_new(p2p_problem *problem, const p2pi_precond *precond, void *st
     self->total = (void *)(self->s + 1);
     self->last = self->total + dim;
     self->largest = self->last + dim;
+    self->first.x = self->largest + dim;
+    self->first.f = self->first.x + dim;
+    self->first.t = self->first.f + dim;
     self->probes = (p2pi_row_norm_probes){ .problem = problem,
-                                           .sums = (void *)(self->largest + dim),
+                                           .sums = (void *)(self->first.t + dim),
                                            .reach = scratch,
                                            .steps = scratch + dim,
                                            .y = scratch + 2 * dim };
@@ -399,6 +405,47 @@ probes_hit_steep_slope(const p2pi_vi_restarts *self, p2p_view f)
            p2p_vec_norminf(view(f.dim, self->probes.sums->of)) > FAR_STEP * p2p_vec_norminf(f);
 }
 
+/* The Jacobian of a simplex refers to a pivot entry, and the total already fixes the unit of its entries. */
+static void
+remember_start(const p2pi_vi_restarts *self, p2p_view x, p2p_view f)
+{
+    p2pi_simplex simplex;
+
+    self->s->fits = p2pi_next_simplex(self->probes.problem, &(size_t){ 0 }, &simplex) ? 0 : FITS_MAX;
+    p2p_vec_convert(vec(x.dim, self->first.x), x);
+    p2p_vec_convert(vec(x.dim, self->first.f), f);
+    for (size_t k = 0; k < x.dim; k++)
+        self->first.t[k] = scale_at(self, k);
+}
+
+bool
+p2pi_vi_restarts_refit(const p2pi_vi_restarts *self, const p2pi_jacobian_sums *sums, double weight)
+{
+    const p2pi_program program = { self->probes.problem, sums, weight, self->first.x, self->first.f };
+
+    if (self->s->fits == 0 || sums->is_void)
+        return false;
+    self->s->starts_over = p2pi_program_rescale(&program, self->first.t);
+    self->s->fits = self->s->starts_over ? self->s->fits - 1 : 0;
+    return self->s->starts_over;
+}
+
+/*
+ * Forget the cycles so far. In poor scales, multipliers can grow many orders of magnitude too large. Those that are not
+ * unique would stay there, and hide the costs in their rounding errors.
+ */
+static void
+start_over(const p2pi_vi_restarts *self)
+{
+    self->s->starts_over = false;
+    self->precond->head->step_limit = P2P_STEP_LIMIT_MAX;
+    for (size_t k = 0; k < self->precond->dim; k++) {
+        self->precond->scales[k] = p2pi_scale_of(self->first.t[k]);
+        self->precond->origin[k] = self->first.x[k];
+        self->largest[k] = 0;
+    }
+}
+
 /*
  * Replace the preconditioner by the one with the origin x, where f = F(x). The first FIRST_PASSES calls set the
  * scales to their targets outright. Later ones damp the update, and skip it if x has not moved. The origin is
@@ -408,13 +455,16 @@ p2p_status
 p2pi_vi_restarts_renew(p2pi_vi_restarts *self, p2p_view x, p2p_view f, p2p_vec work)
 {
     const p2pi_precond *precond = self->precond;
+    const bool is_first = self->s->passes > 0;
 
     if (!p2pi_precond_exists(precond)) {
         self->s->passes = FIRST_PASSES;
         precond->head->step_limit = P2P_STEP_LIMIT_MAX;
     } else
         P2P_TRY(review_step_limit(self, x, f, work));
-    if (self->s->passes > 0 && probes_hit_steep_slope(self, f)) {
+    if (self->s->starts_over)
+        start_over(self);
+    else if (self->s->passes > 0 && probes_hit_steep_slope(self, f)) {
         self->s->passes--;
         precond->head->probe_doublings = 0;
     } else if (self->s->passes > 0 && precond->head->probe_doublings < LONGEST_BITS &&
@@ -425,6 +475,8 @@ p2pi_vi_restarts_renew(p2pi_vi_restarts *self, p2p_view x, p2p_view f, p2p_vec w
         rescale(self, x, 1);
     } else if (p2pi_vi_restarts_distance(self, x) > 0)
         rescale(self, x, PULL);
+    if (is_first && self->s->passes == 0)
+        remember_start(self, x, f);
     if (self->s->passes == 0)
         precond->head->probe_doublings = 0;
     self->move = p2pi_vi_restarts_distance(self, x);

@@ -15,6 +15,9 @@
  * first move, a few undamped passes with X proportional to t initialise the scales. The entries of a ball share one
  * scale, as do all entries under a user-defined prox.
  *
+ * The scales of a linear program change only slowly in this way, so initial ones that still reflect extreme units are
+ * replaced as soon as the root knows the Jacobian (program_scales.h). The run then starts over from x_0.
+ *
  * An individual F_i need not be monotone, in which case the measured step size may be too large. The step limit is
  * therefore halved whenever a cycle lengthens the projected step by more than a factor of 1.5.
  *
@@ -24,6 +27,7 @@
 #ifndef P2PI_VI_RESTARTS_H
 #define P2PI_VI_RESTARTS_H
 
+#include "core/preconditioner/jacobian/jacobian_sums.h"
 #include "core/preconditioner/precond.h"
 #include "core/preconditioner/vi/row_norm_probes.h"
 
@@ -32,6 +36,8 @@ typedef struct {
     uint32_t cycle, rounds; /* the cycle that `total` belongs to, and the number of iterates in it */
     uint32_t passes;        /* at the root: initial scaling passes still to be made at x_0 */
     uint32_t has_stopped;   /* set by p2pi_vi_restarts_choose: the steps had died out by the end of the cycle */
+    uint32_t fits;          /* at the root: how many more Jacobians may replace the initial scales */
+    uint32_t starts_over;   /* at the root: one has done so, and the next cycle takes the new ones */
     double last_step;       /* length of this node's most recent step */
 } p2pi_vi_progress;
 
@@ -43,6 +49,9 @@ typedef struct {
     double *last;    /* x - c for the latest iterate */
     double *largest; /* maximum of |c_k| over all cycles */
     double move;     /* at the root: rms(m) of the last cycle, in the new scales */
+    struct {
+        double *x, *f, *t;
+    } first; /* at the root: x_0, F(x_0) and the initial scales */
 } p2pi_vi_restarts;
 
 /** Returns the magnitude beyond which an entry must not be accelerated, because it could overflow. */
@@ -72,6 +81,11 @@ void p2pi_vi_restarts_probe(p2pi_vi_restarts *self, p2p_view x, p2p_random draw)
  * with f = F(x). The caller seals it. Fails if the prox fails.
  */
 p2p_status p2pi_vi_restarts_renew(p2pi_vi_restarts *self, p2p_view x, p2p_view f, p2p_vec work);
+/**
+ * At the root: test the initial scales against the Jacobian `sums` / `weight`. If it returns true, they have been
+ * replaced, and the next origin should be `first.x`.
+ */
+bool p2pi_vi_restarts_refit(const p2pi_vi_restarts *self, const p2pi_jacobian_sums *sums, double weight);
 /**
  * After renewing, compute the point on which the verdict is based: the origin, with entries close to 0 or to a bound
  * snapped to that value. `start` is x_0, or empty for 0. Fails if the prox fails.
