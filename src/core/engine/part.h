@@ -28,7 +28,8 @@ enum {
     P2PI_USES_ROOT = 16, /* any route but gossip */
     P2PI_USES_SUMS = 32,
     P2PI_USES_GOSSIP = 64,
-    P2PI_USES_PACE = 128
+    P2PI_USES_PACE = 128,
+    P2PI_USES_TREE = 256
 };
 
 enum { P2PI_AGREED_MAX = 8, P2PI_WARNING_MAX = 384 };

@@ -15,6 +15,7 @@ bool p2pi_method_is_built_in(const p2p_method *table);
 /** The graphs that a method accepts with its default options. */
 typedef enum {
     P2PI_GRAPH_ANY,
+    P2PI_GRAPH_FLAT, /* any, but an iteration takes two rounds for each level of its spanning tree */
     P2PI_GRAPH_SUMS, /* a ring, a star or a complete graph */
     P2PI_GRAPH_ROOT, /* a star or a complete graph */
     P2PI_GRAPH_STAR,

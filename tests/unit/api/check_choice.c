@@ -74,7 +74,8 @@ START_TEST(a_description_has_the_defaults_of_the_choice)
         { 4, "seed", "1", "acold", "ring" },
         { 5, "seed", "1", "acold", "exponential" },
         { 48, "method", "acold", "acold", "exponential" },
-        { 48, "method", "tree-lbfgs", "tree-lbfgs", "exponential" },
+        { 8, "method", "tree-lbfgs", "tree-lbfgs", "complete" },
+        { 9, "method", "tree-lbfgs", "tree-lbfgs", "exponential" },
         { 4, "compressor", "topk:k=2", "acold", "ring" },
         { 4, "compressor", "binary", "dyna-cold", "ring" },
         { 4, "topology", "one-peer", "acold", "one-peer" },
@@ -154,7 +155,7 @@ choice_suite(void)
     tcase_add_checked_fixture(tc, setup, teardown);
     tcase_add_loop_test(tc, a_profile_has_no_momentum, 0, 2);
     tcase_add_loop_test(tc, a_service_gets_no_method_that_ends_by_itself, 0, 2);
-    tcase_add_loop_test(tc, a_description_has_the_defaults_of_the_choice, 0, 9);
+    tcase_add_loop_test(tc, a_description_has_the_defaults_of_the_choice, 0, 10);
     tcase_add_test(tc, candidates_suit_the_problem);
     tcase_add_test(tc, a_named_method_gets_each_suitable_topology);
     tcase_add_test(tc, max_byzantine_follows_the_graph_and_keeps_a_given_method);

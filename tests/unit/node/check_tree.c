@@ -205,6 +205,25 @@ START_TEST(a_trip_takes_twice_the_radius)
 }
 END_TEST
 
+/* The default graph is complete, so the check after the last trip takes one round each for POINT, GRADIENTS and END. */
+START_TEST(the_run_ends_soon_after_the_last_trip)
+{
+    uint32_t round = 1;
+
+    scene.is_long = 1;
+    begin(KEYS("tolerance=auto"));
+    do
+        run_to(0, ++round);
+    while (p2pi_engine_conclusion(p2pi_sim_run_machine(run, 0)->engine).defers_checks);
+    round = look(0).round;
+    ck_assert_int_eq(p2pi_checker_verdict(p2pi_sim_run_machine(run, 0)->periodic_checks).found.measure,
+                     P2P_MEASURE_NONE);
+    while (p2pi_checker_verdict(p2pi_sim_run_machine(run, 0)->periodic_checks).found.measure == P2P_MEASURE_NONE)
+        ck_assert(p2pi_sim_run_step(run));
+    ck_assert_uint_le(look(0).round, round + 3);
+}
+END_TEST
+
 /* mu is unknown, and the objective is scaled by 1e-9 or 1e9. The limit on the error is loose enough for floats. */
 START_TEST(it_needs_no_constant_and_no_unit)
 {
@@ -401,6 +420,21 @@ START_TEST(a_node_fails_and_returns)
 }
 END_TEST
 
+/* Without any setting, the others wait through an absence of 2 s, in which they could finish many times. */
+START_TEST(the_others_wait_for_a_failed_node)
+{
+    const size_t victim = _i % 2 ? 0 : 2;
+
+    begin(KEYS("tolerance=auto"));
+    run_to(4, 6 + (uint32_t)_i / 2);
+    p2pi_sim_run_kill(run, victim);
+    while (p2pi_sim_now(p2pi_sim_run_network(run)) < 2)
+        ck_with_log(&out, p2pi_sim_run_step(run), "%s", "the others have ended");
+    ck_ok(p2pi_sim_run_revive(run, victim));
+    expect_optimum(NODES, 2e-7);
+}
+END_TEST
+
 START_TEST(the_rest_finds_its_own_optimum)
 {
     begin(KEYS("topology=ring", "tolerance=1e-16", "rounds=5000"));
@@ -451,6 +485,7 @@ tree_suite(void)
     tcase_set_timeout(tc, 120);
     tcase_add_checked_fixture(tc, set_scene, end);
     tcase_add_loop_test(tc, a_trip_takes_twice_the_radius, 0, 4);
+    tcase_add_test(tc, the_run_ends_soon_after_the_last_trip);
     tcase_add_loop_test(tc, it_needs_no_constant_and_no_unit, 0, 4);
     tcase_add_loop_test(tc, a_budget_limits_the_memory, 0, 2);
     tcase_add_test(tc, a_run_without_progress_names_acold);
@@ -460,6 +495,7 @@ tree_suite(void)
     tcase_add_test(tc, a_new_tree_keeps_the_point_and_the_curvature);
     tcase_add_test(tc, a_new_tree_keeps_the_goal_of_precision);
     tcase_add_loop_test(tc, a_node_fails_and_returns, 0, 12);
+    tcase_add_loop_test(tc, the_others_wait_for_a_failed_node, 0, 4);
     tcase_add_test(tc, the_rest_finds_its_own_optimum);
     tcase_add_loop_test(tc, a_cut_in_the_last_trip_gives_no_wrong_verdict, 0, 7);
     tcase_add_loop_test(tc, spoiled_messages_end_no_other_node, 0, 12);
