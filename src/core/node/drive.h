@@ -18,6 +18,7 @@ enum { P2PI_LEAVE = 1, P2PI_SUSPEND = 2 };
 /** A machine with its link. The thread that steps it sets all members but the requests. */
 typedef struct {
     p2pi_machine *machine;
+    bool is_on_network; /* the link has connections, rather than sharing a context with the other nodes */
     p2pi_link *link;
     p2pi_link_limits limits;    /* from p2pi_machine_dry_run */
     const volatile int *stop;   /* not 0: all nodes end after the same round; borrowed */

@@ -5,6 +5,8 @@
 #include "core/base/file.h"
 #include "core/base/host.h"
 #include "core/base/text.h"
+#include "core/method/method_family.h"
+#include "core/swarm/spec_families.h"
 
 #include <ctype.h>
 #include <dlfcn.h>
@@ -202,4 +204,10 @@ p2pi_plugins_in_use(const p2pi_description *values, char *text, size_t cap)
         else
             p2pi_text_append(text, cap, "sha256:%.16s", used[i]->digest);
     }
+}
+
+bool
+p2pi_uses_custom_method(const p2pi_description *values)
+{
+    return !p2pi_method_is_built_in(p2pi_method_row(&values->method));
 }

@@ -8,5 +8,7 @@
  * List each plug-in entry that the configuration uses, with the plug-in's version. The text is "" if there is none.
  */
 void p2pi_plugins_in_use(const p2pi_description *values, char *text, size_t cap);
+/** Returns true if the method comes from a plug-in, or was registered by the application. */
+bool p2pi_uses_custom_method(const p2pi_description *values);
 
 #endif

@@ -41,6 +41,7 @@ Suite *churn_suite(void);
 Suite *adaptive_timeout_suite(void);
 Suite *drive_suite(void);
 Suite *shutdown_suite(void);
+Suite *startup_suite(void);
 Suite *locale_suite(void);
 Suite *events_suite(void);
 Suite *notices_suite(void);
@@ -89,6 +90,7 @@ main(void)
         control_suite(),
         rate_limit_suite(),
         shutdown_suite(),
+        startup_suite(),
         members_suite(),
         robust_columns_suite(),
         robust_rules_suite(),

@@ -9,6 +9,7 @@ check_node_SOURCES = \
 	%D%/check_adaptive_timeout.c \
 	%D%/check_drive.c \
 	%D%/check_shutdown.c \
+	%D%/check_startup.c \
 	%D%/check_events.c \
 	%D%/check_factor_code.c \
 	%D%/check_fault_costs.c \

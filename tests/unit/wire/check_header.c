@@ -298,8 +298,8 @@ START_TEST(refusals_and_byes_read_back)
     ck_ok(p2pi_bye_read(bytes, len, &bye));
     ck_assert(bye.end == 3 && bye.resets && !bye.final && bye.status == P2P_OK && p2pi_bye_is_failure(&bye));
     ck_fails(p2pi_bye_read(bytes, 1, &bye), P2P_EPROTO, "too short");
-    bytes[0] = 20; /* no p2p_end has this value */
-    ck_fails(p2pi_bye_read(bytes, len, &bye), P2P_EPROTO, "end 20");
+    bytes[0] = 12; /* no p2p_end has this value */
+    ck_fails(p2pi_bye_read(bytes, len, &bye), P2P_EPROTO, "end 12");
 }
 END_TEST
 

@@ -6,7 +6,8 @@
  * down again. Robust runs use proposals.h instead.
  *
  * There are two phases: phase 0 covers the constants of the problem, and phase 1 the values of the method and the
- * checkpoints. A node that joins during the rounds receives both results in a welcome.
+ * checkpoints. Phase 1 needs no messages if phase 0 shows that there is nothing to agree on. A node that joins during
+ * the rounds receives both results in a welcome.
  */
 #ifndef P2PI_START_VALUES_H
 #define P2PI_START_VALUES_H
@@ -18,7 +19,8 @@
  * Indices of the values in phase 0: L, -mu (so that the maximum yields the smallest mu), how well these are known,
  * p2pi_problem_diagonal, the run number, and the factors for the automatic parameters, which the root chooses. They
  * are followed by the digest of x_0 and its negation, or by zeros if a built-in problem's x_0 is used. The maxima of
- * these two sum to 0 only if all digests are equal.
+ * these two sum to 0 only if all digests are equal. The last value is 1 if some node needs the messages of phase 1,
+ * and is absent in a swarm that always does.
  */
 enum {
     P2PI_AGREED_L,
@@ -27,7 +29,8 @@ enum {
     P2PI_AGREED_DIAGONAL,
     P2PI_AGREED_RUN,
     P2PI_AGREED_FACTORS,
-    P2PI_AGREED_DIGEST = P2PI_AGREED_FACTORS + P2PI_FACTORS_MAX
+    P2PI_AGREED_DIGEST = P2PI_AGREED_FACTORS + P2PI_FACTORS_MAX,
+    P2PI_AGREED_AGAIN = P2PI_AGREED_DIGEST + 2
 };
 
 /**
@@ -51,6 +54,10 @@ void p2pi_start_values_propose(p2pi_start_values *self, const p2pi_numbers *own)
 p2p_status p2pi_start_values_report(p2pi_start_values *self, p2pi_numbers *total);
 /** Complete the phase, and send its result to the children. */
 void p2pi_start_values_conclude(p2pi_start_values *self, const p2pi_numbers *result);
+/** Returns true if this result of phase 0 leaves nothing for phase 1 but the values of the method, if it has any. */
+bool p2pi_start_values_are_final(const p2pi_numbers *result);
+/** Complete phase 1 without messages, with this node's proposal as its result. */
+void p2pi_start_values_skip(p2pi_start_values *self);
 /**
  * Process AGREE, AGREED or PROPOSE, which may complete the phase. On P2PI_ACCEPTED, call p2pi_start_values_report
  * again.

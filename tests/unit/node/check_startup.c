@@ -1,0 +1,218 @@
+/*
+ * The length of the start-up, and faults during it. Every link has the same latency and nothing else takes time, so
+ * the virtual clock counts one-way trips. The simulator has no TCP or CURVE handshake, which add six.
+ *
+ * On a ring of four, the start-up tree has the root 0, with the children 1 and 3. Node 2 is the child of node 1.
+ */
+#include "swarms.h"
+
+#include "core/node/protocol/components.h"
+
+#include <p2popt.h>
+
+#define KEYS(...) ((const char *const[]){ __VA_ARGS__, NULL })
+
+enum { NODES = 4 };
+static const double LATENCY = 0.125;
+
+static p2p_swarm *swarm;
+static p2pi_sim_run *run;
+static outcome out;
+static size_t hellos;        /* apart from the first ones, which leave when the run is created */
+static double delay_to_leaf; /* additional seconds from node 1 to node 2 */
+
+/* f_i(x) = |x - i|^2 / 2. Its constants are not declared, so the default method measures its step size. */
+static p2p_status
+gradient(void *rank, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
+{
+    (void)idx, (void)count;
+    for (size_t k = 0; k < x.dim; k++)
+        p2p_vec_set(g, k, p2p_vec_get(x, k) - (double)(size_t)rank);
+    return P2P_OK;
+}
+
+static p2p_status
+problem_of(void *user, size_t rank, p2p_problem **problem)
+{
+    const p2p_layer layer = { .name = "x", .rows = SWARM_DIM, .cols = 1 };
+    const p2p_problem_vt table = { .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = gradient };
+
+    (void)user;
+    return p2p_problem_callback(problem, &table, (void *)rank, P2P_F64);
+}
+
+static int
+fate_of(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
+{
+    (void)user;
+    hellos += (size_t)carries(packet, P2PI_HELLO);
+    if (from == 1 && to == 2)
+        *delay += delay_to_leaf;
+    return 1;
+}
+
+static void
+begin(const char *const *keys)
+{
+    const p2p_sim_links links = { .size = sizeof links, .latency = LATENCY };
+    p2p_node_config config;
+
+    hellos = 0;
+    delay_to_leaf = 0;
+    swarm = swarm_of(NODES, keys);
+    config = config_of(swarm, &out);
+    ck_ok(p2pi_sim_run_new(&run, &config, &links, problem_of, NULL));
+    p2pi_sim_set_fate(p2pi_sim_run_network(run), fate_of, NULL);
+}
+
+static void
+end(void)
+{
+    p2pi_sim_run_destroy(&run);
+    p2p_swarm_destroy(&swarm);
+}
+
+static double
+now(void)
+{
+    return p2pi_sim_now(p2pi_sim_run_network(run));
+}
+
+static p2pi_machine_state
+look(size_t rank)
+{
+    return p2pi_machine_look(p2pi_sim_run_machine(run, rank));
+}
+
+static void
+await_rounds(size_t rank)
+{
+    while (!look(rank).started)
+        ck_with_log(&out, p2pi_sim_run_step(run), "node %zu has not begun", rank);
+}
+
+static void
+pass_seconds(double seconds)
+{
+    const double until = now() + seconds;
+
+    while (now() < until && p2pi_sim_run_step(run))
+        continue;
+}
+
+static void
+expect_undisturbed_result(void)
+{
+    while (p2pi_sim_run_step(run))
+        continue;
+    for (size_t rank = 0; rank < NODES; rank++)
+        ck_with_log(&out, out.end[rank] == P2P_END_TOLERANCE && out.failed[rank] == 0, "at node %zu", rank);
+    ck_with_log(&out, strstr(out.log, "is absent") == NULL, "%s", "an edge has failed");
+}
+
+/* Hello and welcome take two trips, and an agreement twice the depth of the tree. A given step size needs two. */
+START_TEST(the_rounds_begin_after_few_trips)
+{
+    static const struct {
+        const char *keys[2];
+        double trips;
+    } cases[] = {
+        { { "topology=ring" }, 2 + 4 },
+        { { "method=tree-lbfgs" }, 2 + 2 },
+        { { "method=cold:step=0.5" }, 2 + 4 + 4 },
+    };
+
+    begin(cases[_i].keys);
+    for (size_t rank = 0; rank < NODES; rank++)
+        await_rounds(rank);
+    ck_assert_double_eq_tol(now() / LATENCY, cases[_i].trips, 0.1);
+    ck_assert_uint_eq(hellos, 0);
+}
+END_TEST
+
+static int
+fail_to_send(p2pi_link *link, size_t neighbour, p2pi_packet *packet)
+{
+    (void)link, (void)neighbour, (void)packet;
+    return 0;
+}
+
+/*
+ * Node 1 starts late, and its hello reaches node 0 before that node's own connection is up. The welcome must follow
+ * at the next tick, after 0.1 s. Then come one trip for it, one for the reply and four for the two agreements.
+ */
+START_TEST(a_late_connection_costs_no_retransmission)
+{
+    begin(KEYS("method=tree-lbfgs"));
+    p2pi_link *link = p2pi_sim_run_machine(run, 0)->node.link;
+    const p2pi_link_vt *working = link->vt;
+    p2pi_link_vt unconnected = *working;
+
+    p2pi_sim_run_kill(run, 1);
+    pass_seconds(2.5);
+    unconnected.send = fail_to_send;
+    link->vt = &unconnected;
+    ck_ok(p2pi_sim_run_revive(run, 1));
+    pass_seconds(1.5 * LATENCY);
+    link->vt = working;
+    const double connected_at = now();
+
+    await_rounds(1);
+    ck_assert_double_le(now() - connected_at, 0.11 + 6 * LATENCY);
+}
+END_TEST
+
+/* The first vector of node 3 reaches node 2 before anything that its parent sends at the same time. */
+START_TEST(the_first_vector_does_not_overtake_the_agreement)
+{
+    begin(KEYS("topology=ring"));
+    delay_to_leaf = LATENCY;
+    expect_undisturbed_result();
+}
+END_TEST
+
+/* Node 2 fails after its report, as if it had no memory for its engine. Node 0 is not its neighbour. */
+START_TEST(a_node_that_cannot_begin_ends_the_others_with_its_reason)
+{
+    begin(KEYS("topology=ring"));
+    await_rounds(1);
+    p2pi_machine_abandon(p2pi_sim_run_machine(run, 2), p2p_fail(P2P_ENOMEM, "the model is too large"));
+    pass_seconds(1);
+    for (size_t rank = 0; rank < NODES; rank++) {
+        ck_assert_int_eq(look(rank).status, P2P_ENOMEM);
+        ck_assert_ptr_nonnull(strstr(look(rank).message, "the model is too large"));
+    }
+}
+END_TEST
+
+/* On a path, node 3 can report before node 0 has started. It then fails, so its report no longer shows anything. */
+START_TEST(a_node_that_fails_while_the_swarm_waits_is_awaited)
+{
+    begin(KEYS("topology=path", "connect-timeout=1h"));
+    p2pi_sim_run_kill(run, 0);
+    pass_seconds(20);
+    p2pi_sim_run_kill(run, 3);
+    ck_ok(p2pi_sim_run_revive(run, 0));
+    pass_seconds(20);
+    ck_assert(!look(0).started);
+    ck_ok(p2pi_sim_run_revive(run, 3));
+    expect_undisturbed_result();
+}
+END_TEST
+
+Suite *
+startup_suite(void)
+{
+    Suite *suite = suite_create("startup");
+    TCase *tc = tcase_create("startup");
+
+    tcase_set_timeout(tc, 120);
+    tcase_add_checked_fixture(tc, NULL, end);
+    tcase_add_loop_test(tc, the_rounds_begin_after_few_trips, 0, 3);
+    tcase_add_test(tc, a_late_connection_costs_no_retransmission);
+    tcase_add_test(tc, the_first_vector_does_not_overtake_the_agreement);
+    tcase_add_test(tc, a_node_that_cannot_begin_ends_the_others_with_its_reason);
+    tcase_add_test(tc, a_node_that_fails_while_the_swarm_waits_is_awaited);
+    suite_add_tcase(suite, tc);
+    return suite;
+}
