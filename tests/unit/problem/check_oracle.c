@@ -52,7 +52,7 @@ START_TEST(bad_specs_are_named)
         { "lasso2", "problem \"lasso2\": unknown; did you mean lasso?", P2P_EPARSE },
         { "", "problem \"\": unknown", P2P_EPARSE },
         { "logistic:lam=-1", "problem \"logistic\": lambda=-1: expected a number of at least 0", P2P_EINVAL },
-        { "logistic:mu=1", "unknown option \"mu\"; allowed: lambda, positive, intercept, weights", P2P_EPARSE },
+        { "logistic:mu=1", "unknown option \"mu\"; allowed: lambda, l1, positive, intercept, weights", P2P_EPARSE },
         { "logistic:weights=rows", "weights=rows: expected one of auto|nodes|samples", P2P_EINVAL },
         { "huber:delta=0", "delta=0: expected a number of at least 0 (0 excluded)", P2P_EINVAL },
         { "svm:gamma=nan", "gamma=nan: expected a number", P2P_EINVAL },
