@@ -74,6 +74,19 @@ survives_slow_lines() {
     start_sites 6 24kbit --data sample:grants --problem logistic:lambda=0.01 "$@" && all_converge_without_a_failure
 }
 
+# The routes prescribe CUBIC, and the queues of the lines overflow.
+sends_with_bbr() { ip netns exec "$space-0" ss -Hti state established | grep -qw bbr; }
+switches_to_bbr() {
+    start_sites 2 4mbit --problem quadratic:dim=50000 --compressor identity --rounds 10 --tolerance 0 &&
+        wait_for 120 sends_with_bbr && all_converge_without_a_failure
+}
+
+title="long messages on a lossy line use BBR"
+if grep -qw bbr /proc/sys/net/ipv4/tcp_available_congestion_control; then
+    check "$title" switches_to_bbr
+else
+    skip "$title" "needs the module tcp_bbr"
+fi
 title="an outage that is shorter than round-timeout is no failure"
 if [ -e /proc/sys/net/ipv4/tcp_rto_max_ms ]; then
     check "$title" survives_an_outage

@@ -262,6 +262,7 @@ p2pi_os_tcp_look(int fd, p2pi_os_tcp_state *out)
                                     .acknowledged = info.tcpi_bytes_acked,
                                     .segments = info.tcpi_data_segs_in,
                                     .timeouts = info.tcpi_retransmits,
+                                    .retransmissions = info.tcpi_total_retrans,
                                     .round_trip = 1e-6 * info.tcpi_rtt,
                                     .round_trip_deviation = 1e-6 * info.tcpi_rttvar };
         return 0;
@@ -285,6 +286,20 @@ p2pi_os_limit_retransmission_timeout(int fd, double seconds)
 #else
     (void)fd;
     (void)seconds;
+#endif
+}
+
+void
+p2pi_os_request_bbr(int fd)
+{
+#ifdef HAVE_TCP_BYTE_COUNTS
+    char name[sizeof "cubic" + 1] = "";
+
+    getsockopt(fd, IPPROTO_TCP, TCP_CONGESTION, name, &(socklen_t){ sizeof name - 1 });
+    if (strcmp(name, "cubic") == 0 || strcmp(name, "reno") == 0)
+        setsockopt(fd, IPPROTO_TCP, TCP_CONGESTION, "bbr", strlen("bbr"));
+#else
+    (void)fd;
 #endif
 }
 

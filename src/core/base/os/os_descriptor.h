@@ -54,6 +54,7 @@ typedef struct {
     uint64_t received, acknowledged;         /* bytes of the two streams */
     uint32_t segments;                       /* received with data, even if they were out of order */
     unsigned timeouts;                       /* consecutive ones of the oldest unacknowledged segment */
+    uint32_t retransmissions;                /* segments, since the connection began */
     double round_trip, round_trip_deviation; /* seconds, smoothed as in RFC 6298 */
 } p2pi_os_tcp_state;
 
@@ -63,6 +64,11 @@ bool p2pi_os_has_tcp_state(void);
 int p2pi_os_tcp_look(int fd, p2pi_os_tcp_state *out);
 /** Limit the time between two retransmissions, if the system can. The limit is at least 1 s. */
 void p2pi_os_limit_retransmission_timeout(int fd, double seconds);
+/**
+ * Replace CUBIC or Reno by BBR. Nothing changes if the system lacks BBR or reserves it for privileged processes, or
+ * if the administrator has chosen another algorithm or locked that of the route.
+ */
+void p2pi_os_request_bbr(int fd);
 /** Returns the bytes of a connection that its other end has not taken yet. It returns 0 if the system cannot tell. */
 unsigned long p2pi_os_unsent_bytes(int fd);
 /** Returns the received bytes of a connection that wait in the kernel. It returns 0 if the system cannot tell. */
