@@ -15,6 +15,7 @@ libinternal_la_SOURCES += \
 libinternal_la_SOURCES += \
 	%D%/coding/bits.h %D%/coding/msb_bits.h \
 	%D%/coding/difference_code.c %D%/coding/difference_code.h \
+	%D%/coding/ulp_code.c %D%/coding/ulp_code.h \
 	%D%/coding/generalised_normal.c %D%/coding/generalised_normal.h \
 	%D%/coding/grid_code.c \
 	%D%/coding/huffman.c %D%/coding/huffman.h \

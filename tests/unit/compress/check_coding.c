@@ -10,8 +10,10 @@
 #include "core/compress/coding/range_coder.h"
 #include "core/compress/coding/rice_lists.h"
 #include "core/compress/coding/trits.h"
+#include "core/compress/coding/ulp_code.h"
 #include "core/compress/coding/value_section.h"
 
+#include <math.h>
 #include <p2popt/random.h>
 #include <stdlib.h>
 
@@ -436,6 +438,37 @@ START_TEST(no_index_code_is_shorter_than_its_lower_bound)
 }
 END_TEST
 
+/* Most entries differ from the reference in their last 8 bits, and every hundredth is special or far away. */
+START_TEST(close_vectors_read_back_exactly_from_few_bits)
+{
+    static const double unusual[] = { 0, -0.0, 1e-42, -1e30, INFINITY, NAN, -1 };
+    static double given[MOST], known[MOST], decoded[MOST];
+    const p2p_dtype type = _i == 0 ? P2P_F32 : P2P_F64;
+    const double distance = _i == 0 ? 0x1p-17 : 0x1p-46;
+    const p2p_vec x = { given, MOST, type }, reference = { known, MOST, type }, y = { decoded, MOST, type };
+
+    for (size_t k = 0; k < MOST; k++) {
+        const double common = sin((double)k);
+
+        p2p_vec_set(reference, k, k % 100 == 50 ? unusual[k % 7] : common);
+        p2p_vec_set(x, k, k % 100 == 0 ? unusual[k % 7] : common + distance * cos(7.0 * (double)k));
+    }
+    const uint8_t *end = p2pi_ulp_write(p2p_view_of(x), p2p_view_of(reference), bytes, bytes + BYTES);
+
+    ck_assert_ptr_nonnull(end);
+    const size_t len = (size_t)(end - bytes);
+
+    ck_assert_uint_lt(8 * len, 14 * MOST);
+    for (size_t tried = len - 1; tried <= len + 1; tried++) {
+        memcpy(decoded, known, sizeof known);
+        ck_assert_int_eq(p2pi_ulp_read(bytes, tried, y), tried == len);
+        if (tried == len)
+            ck_assert_mem_eq(decoded, given, MOST * p2p_dtype_size(type));
+    }
+    ck_assert_ptr_null(p2pi_ulp_write(p2p_view_of(x), p2p_view_of(reference), bytes, bytes + len / 2));
+}
+END_TEST
+
 Suite *
 coding_suite(void)
 {
@@ -448,6 +481,7 @@ coding_suite(void)
     tcase_add_test(tc, integer_codes_read_back);
     tcase_add_loop_test(tc, lists_of_rice_codes_are_one_after_the_other, 0, 12);
     tcase_add_test(tc, codes_beyond_their_limits_are_refused);
+    tcase_add_loop_test(tc, close_vectors_read_back_exactly_from_few_bits, 0, 2);
     tcase_add_test(tc, varints_are_shortest);
     tcase_add_test(tc, a_varint_has_at_most_64_bits);
     suite_add_tcase(suite, tc);

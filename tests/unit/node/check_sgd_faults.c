@@ -506,6 +506,30 @@ START_TEST(a_run_saves_ten_times_by_default)
 }
 END_TEST
 
+static int
+note_longest_check(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
+{
+    size_t *longest = user;
+
+    (void)from, (void)to, (void)delay;
+    if (carries(packet, P2PI_CHECK) && packet->len > *longest)
+        *longest = packet->len;
+    return 1;
+}
+
+START_TEST(the_final_average_sends_no_whole_model)
+{
+    size_t longest = 0;
+
+    start("shard=shuffled", "dtype=f32", NULL);
+    p2pi_sim_set_fate(p2pi_sim_run_network(run), note_longest_check, &longest);
+    finish(NODES);
+    const double share = (double)longest / (double)(node(0)->node.dim * sizeof(float));
+
+    ck_assert_msg(share > 0.1 && share < 0.8, "a message has %g times the bytes of the model", share);
+}
+END_TEST
+
 Suite *
 sgd_faults_suite(void)
 {
@@ -522,6 +546,7 @@ sgd_faults_suite(void)
     tcase_add_loop_test(tc, a_very_slow_node_holds_no_other_back, 0, 2);
     tcase_add_loop_test(tc, the_mean_leaves_out_an_old_model, 0, 2);
     tcase_add_loop_test(tc, a_stop_gives_one_model, 0, STOPS);
+    tcase_add_test(tc, the_final_average_sends_no_whole_model);
     tcase_add_test(tc, a_node_without_the_mean_has_a_partial_result);
     tcase_add_test(tc, a_stopped_run_resumes_as_if_nothing_had_happened);
     tcase_add_test(tc, a_partial_result_stays_partial_when_it_resumes);

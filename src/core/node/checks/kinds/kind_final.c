@@ -256,10 +256,11 @@ p2pi_checker_answer(p2pi_checker *self, p2p_view g)
 /* ---- the waves */
 
 void
-p2pi_checker_share(p2pi_checker *self, p2pi_final_share share)
+p2pi_checker_share(p2pi_checker *self, p2pi_final_share share, const p2pi_engine *engine)
 {
     P2PI_ASSERT(p2pi_check_is_final(self));
     self->final->share = share;
+    self->engine = engine;
 }
 
 /*

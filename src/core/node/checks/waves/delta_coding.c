@@ -163,6 +163,10 @@ shorten_vectors(p2pi_checker *self, size_t i, const p2pi_check_message *m, p2pi_
 void
 p2pi_check_shorten(p2pi_checker *self, size_t i, const p2pi_check_message *m, p2pi_packet **packet)
 {
+    if (p2pi_check_is_final(self)) {
+        p2pi_final_shorten(self, i, m, packet);
+        return;
+    }
     if (m->wave == P2PI_WAVE_GRADIENTS)
         p2pi_trip_encode(self, i, m, packet);
     shorten_factor(self, m, packet);
@@ -286,6 +290,12 @@ p2pi_check_expand(p2pi_checker *self, p2pi_node_message *message)
 
     if (start == 0)
         return P2PI_NO_CHANGE;
+    if (p2pi_check_is_final(self)) {
+        p2pi_packet *whole = NULL;
+        const p2pi_change failure = p2pi_final_decode(self, message, &m, start, &whole);
+
+        return whole != NULL ? replace_packet(self, message, whole) : failure;
+    }
     const p2pi_change change = expand_vectors(self, message, &m, start);
 
     if (m.wave == P2PI_WAVE_GRADIENTS && (m.flags & P2PI_IS_TRIP)) {
