@@ -61,7 +61,12 @@ def simulate(data, method, options, *more, rounds=20000, links=f"latency={LATENC
         return None
     used = {key: float(value) for key, value in re.findall(r"(step|mu|hops)=([^,]+)", result["parameters"])}
     return Run(
-        method, used, result["rounds"], result["bytes_per_node"] / 1e3, result["virtual_seconds"], result["dimension"]
+        method,
+        used,
+        result["rounds"],
+        result["bytes_per_node"] / 1e3,
+        result["virtual_rounds_seconds"],
+        result["dimension"],
     )
 
 

@@ -125,9 +125,13 @@ def judge(problem, summary, x):
 
 def losses(problem, seed, ours, rival):
     """Returns the measures in which the rival is better. It gets the rounds in which it can still win."""
-    most = max(ours["virtual_seconds"] / LATENCY, ours["bytes_per_node"] / FRAME) if ours.get("reached") else ROUNDS
+    most = (
+        max(ours["virtual_rounds_seconds"] / LATENCY, ours["bytes_per_node"] / FRAME)
+        if ours.get("reached")
+        else ROUNDS
+    )
     theirs = problem.solve(rival, seed, int(most) + 1)[0]
-    measures = {"seconds": "virtual_seconds", "bytes": "bytes_per_node"} if theirs.get("reached") else {}
+    measures = {"seconds": "virtual_rounds_seconds", "bytes": "bytes_per_node"} if theirs.get("reached") else {}
     return [name for name, key in measures.items() if not ours.get("reached") or ours[key] > theirs[key]]
 
 

@@ -103,7 +103,10 @@ def stragglers(problem):
         )
         for timeout in ("none", "1ms")
     )
-    assert skipping["virtual_seconds"] / skipping["rounds"] < 0.95 * waiting["virtual_seconds"] / waiting["rounds"]
+    assert (
+        skipping["virtual_rounds_seconds"] / skipping["rounds"]
+        < 0.95 * waiting["virtual_rounds_seconds"] / waiting["rounds"]
+    )
     return entry_of(problem, skipping)
 
 

@@ -42,7 +42,7 @@ tolerance() {
     both proven $problem --tolerance 1e-8 --trials 6 && as_promised proven &&
         "$P2POPT" run --tuned proven.json --transport sim:latency=0.03,line=1e5 --json >repeated.json 2>repeated.err &&
         is "$(json end <repeated.json)" tolerance end &&
-        is "$(printf %.9f "$(json virtual_seconds <repeated.json)")" "$(printf %.9f "$(best_of proven seconds)")" seconds
+        is "$(printf %.9f "$(json virtual_rounds_seconds <repeated.json)")" "$(printf %.9f "$(best_of proven seconds)")" seconds
 }
 check "--tuned ends at the tolerance after the promised seconds" tolerance
 # Within 1 %, because a run sends about 60 bytes more per neighbour, however many rounds it has.

@@ -25,6 +25,7 @@ typedef struct {
     p2p_waiting *waits;          /* of each node */
     slow_links slow;
     run_profile times;
+    double virtual_seconds; /* of a simulation, with its start-up and exit */
     p2p_objective *objective;
     const p2p_data **shards; /* of the objective, by rank */
     site_weights weights;

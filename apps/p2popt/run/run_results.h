@@ -29,6 +29,7 @@ typedef struct {
     size_t nodes, dim;
     size_t lost, unfinished; /* failed nodes: the result includes only the data of the unfinished ones */
     double optimum, seconds; /* NaN: unknown; wall clock */
+    double virtual_seconds;  /* of a simulation, with its start-up and exit */
     double at_origin;        /* f(0), which shows the size of f; NaN: unknown */
     double accuracy;         /* of the solution, over all samples; NaN: no classes */
     double validation_value, validation_accuracy; /* over samples held out; NaN: none */

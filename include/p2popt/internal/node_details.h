@@ -28,6 +28,8 @@ typedef struct p2p_node_details {
     int has_finished;
     /** 1: the operator chose the settings, so a file that all nodes share needs no consent and has no limits. */
     int trusts_settings;
+    /** For p2p_swarm_run with "sim": receives the virtual time from the first connection to the last exit. */
+    double *virtual_seconds;
 } p2p_node_details;
 
 /** What a language binding needs from p2p_solve_in_process, passed as p2p_solve_config.details. p2p_solve ignores it. */

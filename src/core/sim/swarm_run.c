@@ -44,6 +44,11 @@ run_sim(const p2p_node_config *config, const p2p_sim_links *links, p2pi_problem_
     P2P_TRY(p2pi_sim_run_new(&run, config, links, problem_of, stop));
     while (step_uncancelled(run))
         pthread_testcancel();
+    const p2pi_sim *network = p2pi_sim_run_network(run);
+    double *seconds = p2pi_details_of(config).virtual_seconds;
+
+    if (seconds != NULL)
+        *seconds = p2pi_sim_now(network) + p2pi_sim_connection_seconds(network);
     return p2pi_sim_run_status(run);
 }
 

@@ -235,6 +235,7 @@ add_links(p2pi_situation *self)
     }
     links->line = links->line > 0 ? links->line : INFINITY;
     links->bandwidth = links->bandwidth > 0 ? links->bandwidth : INFINITY;
+    self->known_line = self->choice.latency > 0 || self->choice.bandwidth > 0 ? links->line : assumed_line;
     self->flags |= links->churn > 0 || links->loss > 0 || links->cut > 0 ? 0 : P2PI_IF_RELIABLE;
 }
 

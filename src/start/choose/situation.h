@@ -57,6 +57,7 @@ typedef struct {
     bool is_encrypted;
     bool has_unrelated_operators;
     p2p_sim_links links; /* bandwidth and line are INFINITY if they have no limit */
+    double known_line;   /* bandwidth that real nodes would assume, who know nothing of the simulated links */
     bool assumes_links;  /* the user has not described them */
 } p2pi_situation;
 

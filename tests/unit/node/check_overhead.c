@@ -140,7 +140,7 @@ START_TEST(a_waiting_node_does_not_fill_a_slow_line)
     run_swarm(nodes,
               KEYS("topology=complete", "security=curve", "method=nids", "compressor=identity", "rounds=40",
                    "round-timeout=10s"),
-              (p2p_sim_links){ .line = 9600 / 8 }, _i == 1 ? 100 : 500);
+              (p2p_sim_links){ .line = 9600 / 8 }, _i == 1 ? 110 : 500);
     for (size_t i = 0; i < nodes; i++)
         ck_with_log(&out, out.round[i] == 40 && out.failed[i] == 0, "node %zu has ended in round %u", i,
                     out.round[i]);

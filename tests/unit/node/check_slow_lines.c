@@ -191,21 +191,21 @@ START_TEST(pieces_do_not_hold_a_robust_swarm)
 }
 END_TEST
 
-/* A piece needs 17 s. */
+/* Even one TCP segment needs 12 s. */
 START_TEST(a_timeout_between_two_pieces_names_the_remedy)
 {
-    begin(3, (p2p_sim_links){ .bandwidth = 1000 },
+    begin(3, (p2p_sim_links){ .bandwidth = 130 },
           KEYS("method=cold", "topology=complete", "compressor=identity", "rounds=3", "max-round-timeout=10s"));
-    while (strstr(out.log, "raise round-timeout") == NULL && p2pi_sim_run_step(run))
+    while (now() < 300 && p2pi_sim_run_step(run))
         continue;
     ck_log(&out, "bytes of a message; if its uplink is slow, raise max-round-timeout");
 }
 END_TEST
 
-/* A piece needs 17 s, which exceeds round-timeout. Within a message, max-round-timeout applies instead. */
+/* A segment needs 12 s, which exceeds round-timeout. Within a message, max-round-timeout applies instead. */
 START_TEST(a_connection_may_stand_still_within_a_message)
 {
-    begin(3, (p2p_sim_links){ .bandwidth = 1000 },
+    begin(3, (p2p_sim_links){ .bandwidth = 130 },
           KEYS("method=cold", "topology=complete", "compressor=identity", "rounds=2"));
     finish();
     ck_with_log(&out, strstr(out.log, "is absent") == NULL, "%s", "a node has failed");

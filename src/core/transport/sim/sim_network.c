@@ -3,6 +3,7 @@
 
 #include "core/base/fail.h"
 #include "core/base/grow.h"
+#include "core/transport/backoff.h"
 #include "core/transport/traffic.h"
 
 #include <math.h>
@@ -17,6 +18,7 @@ typedef struct {
     uint32_t node, sender;
     uint32_t neighbour; /* DEPARTURE: index of `node` among the sender's neighbours */
     int reason;
+    bool has_trickled; /* ARRIVAL: the progress of this packet was reported, although it has no announcement */
 } event;
 
 typedef struct {
@@ -25,10 +27,11 @@ typedef struct {
     uint8_t bytes[];
 } sim_packet;
 
-/* The payload of a PIECE event, which reports the progress of a long message until only its last piece remains. */
+/* The payload of a PIECE event, which reports the progress of a message until only its last step remains. */
 typedef struct {
     double seconds; /* for a byte */
     size_t received, len;
+    size_t step; /* bytes between two reports */
 } flight;
 
 enum { PIECE = -1 };     /* the reason of such an event */
@@ -48,6 +51,7 @@ typedef struct {
     double repeated_at;  /* time at which TCP has sent the last lost segment for the last time */
     double long_done_at; /* the same for the last long message */
     size_t long_len;
+    p2pi_backoff path; /* its round-trip times, as a real node would measure them */
 } connection;
 
 typedef struct {
@@ -282,6 +286,19 @@ delay_by_losses(p2pi_sim *self, uint32_t from, uint32_t to, size_t bytes)
     return delay + of_window;
 }
 
+/*
+ * Record the round-trip time of a packet that spends `queued` seconds in the network, apart from the latency. Beyond
+ * one window, its bytes would wait at the sender, where TCP does not time them.
+ */
+static void
+measure_path(p2pi_sim *self, connection *c, double slow, double queued, size_t bytes)
+{
+    const double in_flight = fmin(1, (double)WINDOW * SEGMENT_BYTES / (double)bytes);
+    const p2pi_os_tcp_state tcp = { .round_trip = 2 * slow * self->links.latency + in_flight * queued };
+
+    p2pi_backoff_observe(&c->path, &tcp, self->now);
+}
+
 /* The times at which the first and the last byte of a packet arrive. */
 typedef struct {
     double first, last;
@@ -289,7 +306,8 @@ typedef struct {
 
 /*
  * Book the bandwidth for a packet, and return when its first and last bytes arrive. A packet crosses its connection,
- * the sender's uplink and the receiver's downlink concurrently, so the slowest of them determines its arrival.
+ * the sender's uplink and the receiver's downlink concurrently, so the slowest of them determines its arrival. But
+ * routers store and forward, so the downlink is one segment behind the uplink.
  */
 static arrival
 arrival_of(sim_link *from, size_t neighbour, uint32_t to, double start, size_t len)
@@ -299,10 +317,12 @@ arrival_of(sim_link *from, size_t neighbour, uint32_t to, double start, size_t l
     const size_t bytes = p2pi_line_bytes(len, from->client.is_encrypted);
     const double slow = slowdown(self, from->node, to);
     const double carried = transmit(&c->free_at, start, bytes, self->links.bandwidth / slow);
-    const double sent = pass_line(&from->out, start, len, bytes, self->links.line);
-    const double received = pass_line(&self->link[to].in, start, len, bytes, self->links.line);
+    const double behind = self->links.line > 0 ? fmin((double)bytes, SEGMENT_BYTES) / self->links.line : 0;
+    const double sent = pass_line(&from->out, start, len, bytes, self->links.line) + behind;
+    const double received = pass_line(&self->link[to].in, start + behind, len, bytes, self->links.line);
     const double begun = fmax(start, c->done_at);
 
+    measure_path(self, c, slow, fmax(fmax(carried, fmax(sent, received)) - begun, 0), bytes);
     if (start >= c->repeated_at || bytes > SEGMENT_BYTES) /* else it joins the segment that waits */
         c->repeated_at = fmax(start, c->repeated_at) + delay_by_losses(self, from->node, to, bytes);
     c->done_at = fmax(fmax(fmax(begun, c->repeated_at), carried), fmax(sent, received));
@@ -326,28 +346,37 @@ is_lost(p2pi_sim *self, uint32_t from, uint32_t to)
     return u < self->links.loss;
 }
 
-/* Schedule the first progress report of a long message, whose bytes arrive evenly between at.first and at.last. */
-static void
-plan_pieces(p2pi_sim *self, event e, arrival at, size_t len)
-{
-    const flight p = { (at.last - at.first) / (double)len, 0, len };
-
-    if (p2pi_pieces(len) == 0 || at.first == at.last)
-        return;
-    if ((e.packet = make_packet(NULL, sizeof p)) == NULL) {
-        self->failed = true;
-        return;
-    }
-    memcpy(e.packet->bytes, &p, sizeof p);
-    e.time = at.first;
-    e.reason = PIECE;
-    push(self, e);
-}
+/* Seconds. A real node notices the segments of a frame that is incomplete for this long (zmq/zmq_peer.c). */
+static const double TRICKLE_SECONDS = 0.2;
 
 /*
- * Report the progress of a long message to its receiver, and schedule the next report unless only the last piece
- * remains.
+ * Schedule the first progress report of a message, whose bytes arrive evenly between at.first and at.last. A long
+ * message reports its announcement and its pieces, and any slow one its TCP segments. Returns true if it has reports.
  */
+static bool
+plan_pieces(p2pi_sim *self, event e, arrival at, size_t len)
+{
+    const bool is_announced = p2pi_pieces(len) > 0;
+    flight p = { (at.last - at.first) / (double)len, 0, len, 0 };
+
+    if (!(at.first < at.last))
+        return false;
+    p.step = (size_t)fmin(fmax(TRICKLE_SECONDS / p.seconds, SEGMENT_BYTES), P2PI_PIECE_BYTES);
+    p.received = is_announced ? 0 : p.step;
+    if (p.received >= len)
+        return false;
+    if ((e.packet = make_packet(NULL, sizeof p)) == NULL) {
+        self->failed = true;
+        return false;
+    }
+    memcpy(e.packet->bytes, &p, sizeof p);
+    e.time = at.first + p.seconds * (double)p.received;
+    e.reason = PIECE;
+    push(self, e);
+    return true;
+}
+
+/* Report the progress of a message to its receiver, and schedule the next report unless only one step remains. */
 static void
 deliver_piece(p2pi_sim *self, event e)
 {
@@ -358,8 +387,9 @@ deliver_piece(p2pi_sim *self, event e)
 
     memcpy(&p, e.packet->bytes, sizeof p);
     if (is_heard)
-        link->client.arriving(link->client.user, e.sender, p.received, p.len);
-    next = p2pi_next_frame_bytes(p.len - p.received, P2PI_PIECE_BYTES);
+        link->client.arriving(link->client.user, e.sender, p.received,
+                              p2pi_pieces(p.len) > 0 ? p.len : P2PI_LENGTH_UNKNOWN);
+    next = p2pi_next_frame_bytes(p.len - p.received, p.step);
     p.received += next;
     if (!is_heard || p.received == p.len) {
         release_packet(NULL, e.packet);
@@ -398,7 +428,7 @@ carry(p2pi_sim *self, uint32_t from, uint32_t to, arrival at, p2pi_packet *packe
             free(e.packet);
     }
     if (times > 0)
-        plan_pieces(self, e, at, packet->len);
+        e.has_trickled = plan_pieces(self, e, at, packet->len) && p2pi_pieces(packet->len) == 0;
     for (int i = 0; i < times; i++)
         push(self, e);
     return true;
@@ -466,6 +496,12 @@ count_unsent(p2pi_link *link, size_t neighbour)
     return c->long_done_at > from->network->now ? c->long_len : 0;
 }
 
+static double
+delay_of(p2pi_link *link, size_t neighbour)
+{
+    return p2pi_backoff_excess(&((sim_link *)link)->connections[neighbour].path);
+}
+
 /* There are no connections. */
 static int
 no_origin(p2pi_link *link)
@@ -493,7 +529,8 @@ static const p2pi_link_vt link_vt = { .packet = make_packet,
                                       .origin = no_origin,
                                       .disconnect = disconnect_nothing,
                                       .reconnect = reconnect_nothing,
-                                      .unsent = count_unsent };
+                                      .unsent = count_unsent,
+                                      .delay = delay_of };
 
 /* ---- the network */
 
@@ -617,6 +654,34 @@ p2pi_sim_now(const p2pi_sim *self)
     return self->now;
 }
 
+/*
+ * One-way trips of a connection (dial/zmtp.c). It opens with the handshakes of TCP, ZMTP and CURVE, and is closed once
+ * the neighbour has acknowledged its last bytes.
+ */
+enum { PLAIN_OPENING_TRIPS = 4, CURVE_OPENING_TRIPS = 6, CLOSING_TRIPS = 2 };
+
+/* The connections open concurrently, so the slowest one counts. Those of one node share its line. */
+double
+p2pi_sim_connection_seconds(const p2pi_sim *self)
+{
+    double most = 0;
+
+    for (const sim_link *link = self->link; link < self->link + self->nodes; link++) {
+        const bool is_encrypted = link->client.is_encrypted;
+        const int trips = (is_encrypted ? CURVE_OPENING_TRIPS : PLAIN_OPENING_TRIPS) + CLOSING_TRIPS;
+        const size_t bytes = p2pi_connection_bytes(is_encrypted) + (size_t)trips * p2pi_line_bytes(0, false);
+        const double on_line = transmit(&(double){ 0 }, 0, link->count * bytes, self->links.line);
+
+        for (size_t i = 0; i < link->count; i++) {
+            const double slow = slowdown(self, link->node, link->peers[i]);
+            const double on_link = transmit(&(double){ 0 }, 0, bytes, self->links.bandwidth / slow);
+
+            most = fmax(most, trips * slow * self->links.latency + fmax(on_line, on_link));
+        }
+    }
+    return most;
+}
+
 p2p_status
 p2pi_sim_wake(p2pi_sim *self, uint32_t node, int reason, double time)
 {
@@ -661,6 +726,8 @@ p2pi_sim_next(p2pi_sim *self, uint32_t *node)
         release_packet(NULL, e.packet);
     else if (e.packet != NULL) {
         self->reply_to = e.sender;
+        if (e.has_trickled && link->client.arriving != NULL)
+            link->client.arriving(link->client.user, e.sender, P2PI_LENGTH_UNKNOWN, P2PI_LENGTH_UNKNOWN);
         link->client.arrived(link->client.user, e.sender, e.packet);
     }
     return e.reason;

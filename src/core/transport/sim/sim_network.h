@@ -52,6 +52,8 @@ p2pi_processor *p2pi_sim_processor(p2pi_sim *self, uint32_t node);
 uint32_t p2pi_sim_sick_node(const p2pi_sim *self);
 
 double p2pi_sim_now(const p2pi_sim *self);
+/** Returns the seconds in which real nodes would open and close their connections. The clock does not count them. */
+double p2pi_sim_connection_seconds(const p2pi_sim *self);
 
 enum { P2PI_SIM_OVER = 0, P2PI_SIM_ARRIVAL = 1, P2PI_SIM_WAKE = 2 /* and above */ };
 
