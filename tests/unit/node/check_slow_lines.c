@@ -191,12 +191,15 @@ START_TEST(pieces_do_not_hold_a_robust_swarm)
 }
 END_TEST
 
-/* Even one TCP segment needs 12 s. */
+/* Even one TCP segment needs 1.5 s. The nodes have the same x_0, so that the first long message is in the rounds. */
 START_TEST(a_timeout_between_two_pieces_names_the_remedy)
 {
-    begin(3, (p2p_sim_links){ .bandwidth = 130 },
-          KEYS("method=cold", "topology=complete", "compressor=identity", "rounds=3", "max-round-timeout=10s"));
-    while (now() < 300 && p2pi_sim_run_step(run))
+    swarm = swarm_of(3, KEYS("problem=quadratic:dim=5000", "method=cold", "topology=complete", "compressor=identity",
+                             "rounds=3", "round-timeout=1s", "max-round-timeout=1s"));
+    const p2p_node_config config = config_of(swarm, &out);
+
+    ck_ok(p2pi_sim_run_new(&run, &config, &(p2p_sim_links){ .bandwidth = 1000, .latency = 0.03 }, NULL, NULL));
+    while (now() < 60 && p2pi_sim_run_step(run))
         continue;
     ck_log(&out, "bytes of a message; if its uplink is slow, raise max-round-timeout");
 }
