@@ -67,10 +67,10 @@ SAMPLE += [FIRST_RAY_SEED + k for k in range(4)]
 SAMPLE += [FIRST_SGD_SEED + k for k in (0, 3, 4, 24, 1108, 2112)]
 # Programs in extreme units. In the first one, the multipliers can grow until their rounding errors hide the costs.
 SAMPLE += [FIRST_UNITS_SEED + k for k in range(40, 52)]
-# Half of the first Jacobian vanishes in the rounding errors of the costs.
-SAMPLE += [5000806, 5000880]
-# Rounding errors keep an entry of a degenerate solution away from 0.
-SAMPLE += [5000953]
+# These must be solved. In the first two, half of the first Jacobian vanishes in the rounding errors of the costs. In
+# the third, rounding errors keep an entry of a degenerate solution away from 0.
+REQUIRED = [5000806, 5000880, 5000953]
+SAMPLE += REQUIRED
 # The name, the loss and its slope, as functions of the scores and the labels.
 LOSSES = [
     ("least-squares", lambda s, y: (s - y) ** 2 / 2, lambda s, y: s - y),
@@ -519,14 +519,16 @@ def compare(*paths):
 def main(seeds):
     warnings.simplefilter("ignore")
     logging.disable(logging.ERROR)
-    counts = collections.Counter()
+    counts, has_failed = collections.Counter(), False
     print(f"1..{len(seeds)}")
     for number, seed in enumerate(seeds, 1):
         result, description = judge(seed)
         counts[result] += 1
-        print("not ok" if result in DEFECTS else "ok", number, "-", description, flush=True)
+        is_failure = result in DEFECTS or (seed in REQUIRED and result != "solved")
+        has_failed |= is_failure
+        print("not ok" if is_failure else "ok", number, "-", description, flush=True)
     print("#", ", ".join(f"{count} {result}" for result, count in counts.most_common()))
-    return int(any(counts[result] for result in DEFECTS) or counts["solved"] == 0)
+    return int(has_failed or counts["solved"] == 0)
 
 
 if __name__ == "__main__":
