@@ -65,6 +65,7 @@ AS_IF([test "x$enable_fuzz" = xyes], [
   P2P_CFLAGS="$P2P_CFLAGS -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=all -Wno-pass-failed"
   P2P_LDFLAGS="-fsanitize=address,undefined"])
 AS_IF([test "$enable_small" = yes], [P2P_PACK_RELOCATIONS])
+AM_CONDITIONAL([LINUX], [test "${host_os#linux}" != "$host_os"])
 AM_CONDITIONAL([SANITIZE], [test "x$enable_sanitize" = xyes])
 AM_CONDITIONAL([FUZZ], [test "x$enable_fuzz" = xyes])
 AC_SUBST([P2P_CFLAGS])

@@ -32,6 +32,12 @@ EXTRA_DIST += %D%/hostile_peers.py %D%/curve_peer.py
 dist_check_SCRIPTS += %D%/shaped_lines.sh
 TESTS += %D%/shaped_lines.sh
 
+dist_check_SCRIPTS += %D%/wide_area.sh
+if LINUX
+TESTS += %D%/wide_area.sh
+%D%/wide_area.log: bench/delay_line$(EXEEXT)
+endif
+
 dist_check_SCRIPTS += %D%/process_faults.sh
 TESTS += %D%/process_faults.sh
 EXTRA_DIST += %D%/process_faults.py
