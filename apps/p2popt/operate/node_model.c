@@ -1,11 +1,14 @@
 /* Writes the model file and prints advice for a single node, which has only its local data. */
 #include "operate/node_model.h"
 
+#include "operate/host_list.h"
 #include "run/model_output.h"
 #include "run/slow_run.h"
+#include "run/tree_advice.h"
 
 #include <math.h>
 #include <stdlib.h>
+#include <string.h>
 
 /* The problem and the solution of the node in double precision. */
 typedef struct {
@@ -117,6 +120,36 @@ node_model_write(const node_outcome *o, const char *folder)
     return st;
 }
 
+static bool
+has_remote_node(const p2p_swarm *swarm)
+{
+    static const char tcp[] = "tcp://";
+
+    for (size_t rank = 0; rank < p2p_swarm_size(swarm); rank++) {
+        const char *endpoint = p2p_swarm_endpoint(swarm, rank);
+
+        if (endpoint != NULL &&
+            (strncmp(endpoint, tcp, strlen(tcp)) == 0 ? !host_list_is_loopback(endpoint + strlen(tcp))
+                                                      : strncmp(endpoint, "ipc://", 6) != 0))
+            return true;
+    }
+    return false;
+}
+
+/*
+ * Waiting for only one of several neighbours indicates a slow node rather than slow links. On a single machine, the
+ * nodes wait for the processor.
+ */
+static double
+link_share(const node_outcome *o)
+{
+    const p2p_report *r = o->last;
+
+    if (o->is_incomplete || r->resumed > 0 || !has_remote_node(o->swarm))
+        return 0;
+    return r->waiting.share - (r->neighbours > 1 ? r->waiting.for_slowest : 0);
+}
+
 void
 node_model_print(const node_outcome *o, FILE *out)
 {
@@ -125,6 +158,11 @@ node_model_print(const node_outcome *o, FILE *out)
     if (o->x.data != NULL && p2p_node_data(o->node) != NULL && open_solved(&s, o) == P2P_OK) {
         const model_output model = model_of(o, &s);
 
+        tree_advice_print(&(tree_advice_run){ .swarm = o->swarm,
+                                              .problem = s.problem,
+                                              .end = p2p_node_end(o->node),
+                                              .failed = o->failed,
+                                              .link_share = link_share(o) });
         model_output_print(&model, out);
         if (model.training.tolerated > 0) /* a robust swarm may have dropped categories of this site */
             model_output_print_caveats(&model, out);
