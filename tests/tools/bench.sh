@@ -5,7 +5,8 @@
 bench=$SRCDIR/bench
 export OPENBLAS_NUM_THREADS=1 PYTHONDONTWRITEBYTECODE=1
 # The benchmarks run in a build folder, and write into it. This copy keeps the results of `make bench`.
-mkdir bench && ln -s "$BUILDDIR"/bench/*_bench "$BUILDDIR/bench/peers_ring" "$BUILDDIR/bench/faulty_run" bench &&
+mkdir bench && ln -s "$BUILDDIR"/bench/*_bench "$BUILDDIR/bench/peers_ring" "$BUILDDIR/bench/faulty_run" \
+    "$BUILDDIR/bench/delay_line" bench &&
     ln -s "$P2POPT" "$BUILDDIR/.libs" "$BUILDDIR/python" "$BUILDDIR/Makefile" . || exit 99
 number='[0-9][0-9.e+-]*'
 
@@ -57,18 +58,24 @@ script() {
     tune-situations)
         prints "^(ok|MISS) +average/fast( +$number){2}" without_goal env BUDGET=3 "$bench/methods/tune-situations.sh" average/fast
         ;;
+    wan)
+        prints "^\| dsl spam( \| $number / $number){8} \|\$" "$PYTHON" "$bench/wan/table.py" --rows 'dsl spam' --seeds 1 &&
+            prints '"accuracy": 0' env P2POPT_LIBRARY=.libs/libp2popt.so PYTHONPATH="$SRCDIR/python:python" \
+                "$PYTHON" "$bench/wan/run.py" ocean mlp p2popt-opt steps=2 every=1
+        ;;
     *) part "$1" ;;
     esac
 }
 
 parts=$(sed -n "s/^\(usual\|others\)='\(.*\)'\$/\2/p" "$bench/harness/run-bench.sh")
-scripts='auto_situations battery footprint loop_gain nist plan-on-a-link public_vis read_speed regressions search_grid sparse train-digits tune-situations'
+scripts='auto_situations battery footprint loop_gain nist plan-on-a-link public_vis read_speed regressions search_grid sparse train-digits tune-situations wan'
 [ $# -gt 0 ] || set -- $parts $scripts
 for name; do
     case $name in
     link | overhead | plan-on-a-link | torch)
         unshare -rn ip link set lo up 2>/dev/null || { check "$name # SKIP needs network namespaces" true && continue; }
         ;;
+    wan) [ "$(id -u)" = 0 ] && [ -c /dev/net/tun ] || { check "$name # SKIP needs root and /dev/net/tun" true && continue; } ;;
     floods) "$PYTHON" -c 'import zmq' 2>/dev/null || { check "$name # SKIP needs pyzmq" true && continue; } ;;
     esac
     check "$name" script "$name"
