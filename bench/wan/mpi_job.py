@@ -50,7 +50,7 @@ def launched(network, options, problem):
             network.reset_traffic()
             yield
         finally:
-            mpirun.terminate()
+            mpirun.kill()  # it may not reach a site; the other processes end with their namespaces
 
 
 def run_site(folder, site):

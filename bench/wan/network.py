@@ -63,7 +63,7 @@ class Network:
         if self.line:
             self.statistics = json.loads(self.line.communicate()[0] or "{}")
         for space in {*self.edges, *self.hosts}:
-            subprocess.run(["ip", "netns", "del", space], stderr=subprocess.DEVNULL)
+            subprocess.run(f"kill -9 $(ip netns pids {space}); ip netns del {space}", shell=True, capture_output=True)
 
     def _build(self):
         for space in {*self.edges, *self.hosts}:
