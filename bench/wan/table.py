@@ -7,6 +7,7 @@ import argparse
 import json
 import math
 import multiprocessing
+import random
 import statistics
 import sys
 from pathlib import Path
@@ -59,6 +60,7 @@ def measure_all(wanted, jobs, path):
     """Return the result of each command. Those that the file already has are not repeated."""
     results = {r["command"]: r for r in map(json.loads, path.read_text().splitlines())} if path.exists() else {}
     missing = [command for command in wanted if command not in results]
+    random.Random(0).shuffle(missing)  # the runs on fast links compute most, and must not coincide
     for data in regression.PROBLEMS:  # the workers inherit the data and the imports
         regression.load(data, 4)
     if any(" gloo" in command for command in missing):
