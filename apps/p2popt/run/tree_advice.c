@@ -40,8 +40,10 @@ supports_tree(const tree_advice_run *run)
 void
 tree_advice_print(const tree_advice_run *run)
 {
-    if (run->end != P2P_END_TOLERANCE || !(run->link_share > 0.5) || had_faults(run->failed) ||
-        strcmp(p2p_swarm_spec(run->swarm, "method")->row->name, tree_method) == 0 || !supports_tree(run))
+    const bool is_tree = strcmp(p2p_swarm_spec(run->swarm, "method")->row->name, tree_method) == 0;
+    const bool went_well = run->end == P2P_END_TOLERANCE && !had_faults(run->failed);
+
+    if (is_tree || !went_well || !(run->link_share > 0.5) || !supports_tree(run))
         return;
     summary_field(
         "Advice",
