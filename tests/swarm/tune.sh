@@ -103,15 +103,15 @@ faults() {
 check "a trial ends at its goal after nodes have rejoined" faults
 check "an inexact method gets a smaller step size" tune --nodes 4 --problem quadratic --topology directed-ring \
     --method sgp --gap 1e-2 --rounds 1000
-# At this rate, one message with 2000 entries takes longer than the default round-timeout of 10 s. tune repeats a
+# At this rate, even one TCP segment takes longer than the default round-timeout of 10 s. tune repeats a
 # trial that fails in this way with a fixed timeout of 600 s, which the printed command must then include.
 patient() {
     for graph in complete star; do
-        best latency=0.1,line=1000 --nodes 3 --problem quadratic:dim=2000 --topology $graph --method gd --trials 2 \
+        best latency=0.1,line=150 --nodes 3 --problem quadratic:dim=2000 --topology $graph --method gd --trials 2 \
             --gap 1e-6 >long.out && said long.out "--round-timeout 600" || return 1
     done
 }
-check "a line that is too slow for one piece gets a longer timeout" patient
+check "a line that is too slow for one segment gets a longer timeout" patient
 attack() {
     tune --nodes 5 --problem ridge:lambda=0.1 --data sample:heart --byzantine sign-flip@3 --gap 1e-2 --trials 3 >attack.out &&
         said attack.out "--aggregator 'arc|trimmed-mean'" "--byzantine sign-flip@3"
