@@ -96,10 +96,13 @@ typedef struct {
     uint64_t omitted;
     size_t influence_count;
     double influence[P2P_INFLUENCE_MAX];
+    uint64_t has_wrong_gradient;
 } p2p_verdict;
 P2P_API const char *p2p_outcome_name(p2p_outcome outcome);
 P2P_API int p2p_verdict_is_success(const p2p_verdict *self, size_t allowed_missing);
 P2P_API p2p_text p2p_verdict_text(const p2p_verdict *self);
+P2P_API p2p_text p2p_verdict_text_sized(const p2p_verdict *self, size_t capacity);
+#define p2p_verdict_text(self) p2p_verdict_text_sized(self, sizeof(p2p_verdict))
 #ifdef __cplusplus
 }
 #endif

@@ -10,11 +10,11 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "LM=pT<):dxw&Rk5HJg{xy?&ZnlBcpNzj^%Ubp4hq"
-    signing-key: "agQGpC<EO8tDd*Q*cO8d6(#I(NmD#?+R18bq1F5A"
+    key: "8a>]F>?!Au=:RWT/&[(>.@xdr[F0C5OI]=E0o>bm"
+    signing-key: "{lWLGRG?@#Y3{vz?H!Ik5a7YeYd{(EKKtD<(nw[!"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "Tv2HXjg6!.+)>t7)x+QknZk*<x^]B%VwPGbI5G/z"
-    signing-key: ">nPgq<(JortH!vG)^wq<>C^Dvg!S{J=QL5EDDw$F"
+    key: "4A1%u/}an2efsPr/ZAI&KlSj[mSW31qX%xXw(TQc"
+    signing-key: "H7.fcg}fq:9YVI%+pCsS@]z}P3Q^lmZS22!-X/P="
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "G-nmeezT>RQ7pler.%]*@(s:NLfWhYqJ92J6(7lo"
-    signing-key: "k<c04px]kd@9bm^aVWVVN[POOf+y!BFuk)Wf4cSt"
+    key: "k/Y%n*@]a2G6}hET30vMM^U=)0aTNU@]XGg:x#UP"
+    signing-key: "qkw%ZCNPIEFG(x%Y7+9=I!l9F=+u}Vqi8.Z9273)"

@@ -12,8 +12,8 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "pLqzDY.PP8:VT^{Ri?rK9^84xY6&ES4B/PuE8d@J"
-    signing-key: "jxP%pO(Dzy:MZ*0gb=Y]aKP=p=!dN{Ns/v2MH5*}"
+    key: "!c+$*hhvw!vLe}^F6]le.[7R5*>aV8@+^}RP.u]D"
+    signing-key: "L+XFk>1=gZQ)[+(DF*KgD%NH3acP9gu(5[.g@HA-"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: ".w@Xx*S^{9kEi0VQ#7-XDCxVwm6NL}7lDmw3sT>("
-    signing-key: "/hTFQ^YG&#6oObmE{38@c*XaqXGsx3^@wH@XgT]q"
+    key: "upMz)+PH}Hl:j^1Cm1nfDn*-8MFdT^Z.+:FK2H(G"
+    signing-key: "p6gY9N+]gAmi9+w/eF.lsyNDr&4Ik%j7&A?t2-#8"

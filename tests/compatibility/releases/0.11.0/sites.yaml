@@ -19,11 +19,11 @@ columns: |2
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "TL7ql?pEud=d7C=pERs2+kd8v(h#XH3^-/Oz[)&7"
-    signing-key: "*$ZI#:-S8Pvvd!!-O^l}/LY0qTwei<JI?RYnkvPq"
+    key: "!kEXp[:ku81S{D05)RwjXq*tco7i2q7S3.QGK}b7"
+    signing-key: "vnyI4-zXOt}}}XjhrzgI{g!I=MF-2haRUIIf%!S7"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "5v09!N9jygHkB%GoH^KO&])I6I!tl)0l2.o4T#h]"
-    signing-key: "fBMWT.4LEAcXO=(<Q>-p=Kzm&P>]kHto4@.P37Vs"
+    key: "*b!bDgQuK4H%D>8@osT*}l.Pcg0XPYWsn@L4rh$Q"
+    signing-key: "KEb.1MFnc33QbCnyyeG<eypbW<5:0!*7&VjF}vWa"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "BiKdh6W4aRpS^.]!3/ZdaI}I.oC64ULD7*sjwBV."
-    signing-key: "NR$fr!D7u8&tt?fmn/1$*l*gjQ<f4i[RiBRhnJ=u"
+    key: "Bl%GkAx46pL4{q-WT/H>6e9aSRz20A]wS{JE}=.G"
+    signing-key: "=8)]XJLp[A+].Pp}UoIE+z=ak*-#K5Kyoab8JBKf"
