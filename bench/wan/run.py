@@ -29,6 +29,7 @@ import regression
 P2POPT = os.path.abspath(os.environ.get("P2POPT", "p2popt"))
 os.environ.setdefault("P2POPT_DATADIR", str(regression.SHARE))
 OUTAGE_SECONDS = (5, 30)
+FIRST_OUTAGE = 4  # seconds; early enough that no contender escapes it
 POLL_SECONDS = 0.02
 
 
@@ -57,11 +58,11 @@ def parse(words):
 
 def timeline(args):
     events = [(float(t), action, int(site)) for t, action, site in (event.split(":") for event in args.event)]
-    draw, now = random.Random(args.seed), 0
-    while args.outages and now < args.limit:
-        site, begin = draw.randrange(args.sites), now + draw.expovariate(1 / args.outages)
-        now = begin + draw.uniform(*OUTAGE_SECONDS)
-        events += [(begin, "down", site), (now, "up", site)]
+    draw, begin = random.Random(args.seed), FIRST_OUTAGE
+    while args.outages and begin < args.limit:
+        site, end = draw.randrange(args.sites), begin + draw.uniform(*OUTAGE_SECONDS)
+        events += [(begin, "down", site), (end, "up", site)]
+        begin = end + draw.expovariate(1 / args.outages)
     return sorted(events)
 
 
