@@ -137,7 +137,10 @@ def test_an_easy_problem_needs_no_probe():
 @pytest.fixture(scope="module")
 def campaign():
     pytest.importorskip("scipy")
-    return runpy.run_path(str(Path(os.environ["SRCDIR"]) / "tests/campaigns/transformed_problems.py"))
+    folder = Path(os.environ["SRCDIR"]) / "tests/campaigns"
+    with pytest.MonkeyPatch.context() as patch:
+        patch.syspath_prepend(folder)
+        return runpy.run_path(str(folder / "transformed_problems.py"))
 
 
 @pytest.mark.slow
