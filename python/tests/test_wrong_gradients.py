@@ -51,6 +51,15 @@ def test_a_mistake_is_reported_in_any_units(mistake, units):
     assert minimize(MISTAKES[mistake], units, rounds=100).verdict.has_wrong_gradient
 
 
+@pytest.mark.parametrize("units", UNITS[:3])
+def test_a_forgotten_entry_is_reported_although_it_stays_at_0(units):
+    def pair(i, x):
+        r = x - 2 - B[i, :DIM] / 2
+        return r @ r / 2, np.r_[r[:-1], 0]
+
+    assert minimize(pair, units).verdict.has_wrong_gradient
+
+
 @pytest.mark.parametrize(
     "settings",
     [dict(bounds=[(0, 1)]), dict(set="simplex"), dict(dtype="f32"), dict(method="tree-lbfgs"), dict(max_byzantine=1)],

@@ -133,9 +133,28 @@ p2p_problem_check(p2p_problem *self, p2p_view x, double h, double *worst)
 
 /* ---- the warning */
 
+static double
+magnitude(p2p_view start, p2p_view x, size_t k)
+{
+    return fmax(fabs(p2p_vec_get(x, k)), fabs(p2p_vec_get(start, k)));
+}
+
+/* Returns the smallest magnitude other than 0, or 1 if there is none. */
+static double
+least_magnitude(p2p_view start, p2p_view x)
+{
+    double least = INFINITY;
+
+    for (size_t k = 0; k < x.dim; k++)
+        if (magnitude(start, x, k) > 0)
+            least = fmin(least, magnitude(start, x, k));
+    return isinf(least) ? 1 : least;
+}
+
 /*
- * Choose a random direction in which each entry moves in its own units. Only the point 0 has none. The end of four
- * steps is feasible, so the two that are taken stay in the convex set, and away from any pole on its boundary.
+ * Choose a random direction in which each entry moves in its own units. An entry that has stayed at 0, perhaps because
+ * the gradient omits it, borrows the smallest unit. The end of four steps is feasible, so the two that are taken stay
+ * in the convex set, and away from any pole on its boundary.
  */
 static p2p_status
 choose_direction(p2p_problem *self, p2p_view start, difference *d)
@@ -143,11 +162,11 @@ choose_direction(p2p_problem *self, p2p_view start, difference *d)
     const p2p_view x = p2p_view_of(d->origin);
 
     P2P_TRY(p2p_problem_prox(self, 0, d->origin));
-    const double least = p2p_vec_norminf(x) == 0 && p2p_vec_norminf(start) == 0 ? 1 : 0;
+    const double least = least_magnitude(start, x);
 
     for (size_t k = 0; k < x.dim; k++) {
         const p2pi_limits limits = p2pi_limits_of(self, k);
-        const double x_k = p2p_vec_get(x, k), size = fmax(fmax(fabs(x_k), fabs(p2p_vec_get(start, k))), least);
+        const double x_k = p2p_vec_get(x, k), size = fmax(magnitude(start, x, k), least);
         const double move = 4 * LONGEST_SHARE * size * p2pi_direction_entry(k, self->gradients);
         const bool is_blocked = move > 0 ? x_k >= limits.upper : x_k <= limits.lower;
 
