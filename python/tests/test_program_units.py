@@ -78,3 +78,18 @@ def test_rounding_noise_in_the_right_hand_sides_is_no_unit():
     x = solve(c, A, b, upper)
     noisy = solve(c, A, np.where(b == 0, 0.1 + 0.2 - 0.3, b), upper)
     assert c @ noisy == pytest.approx(c @ x)
+
+
+@pytest.mark.parametrize("variables, cost", [(1, 1), (1e6, 1e-6), (1e6, 1e6), (1e-6, 1e6)])
+def test_the_bounds_give_the_unit_if_all_right_hand_sides_are_noise(variables, cost):
+    """A circulation in a ring of eight places with chords."""
+    random, places = np.random.default_rng(0), np.eye(8)
+    A = np.hstack([places - np.roll(places, hop, 0) for hop in (1, 2, 5)])
+    c, upper = random.normal(size=24), random.uniform(1, 5, 24)
+    x = solve(c, A, (places[0] - places[3]) * (0.1 + 0.2 - 0.3), upper, variables, cost)
+    assert c @ x == pytest.approx(optimize.linprog(c, A_eq=A, b_eq=np.zeros(8), bounds=np.c_[0 * c, upper]).fun)
+
+
+def test_bounds_that_stand_for_infinity_are_no_unit():
+    c, A, b, upper = home(0)
+    assert c @ solve(c, A, b, np.minimum(upper, 1e17)) == pytest.approx(c @ solve(c, A, b, upper))

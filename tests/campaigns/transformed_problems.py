@@ -68,8 +68,9 @@ SAMPLE += [FIRST_SGD_SEED + k for k in (0, 3, 4, 24, 1108, 2112)]
 # Programs in extreme units. In the first one, the multipliers can grow until their rounding errors hide the costs.
 SAMPLE += [FIRST_UNITS_SEED + k for k in range(40, 52)]
 # These must be solved. In the first two, half of the first Jacobian vanishes in the rounding errors of the costs. In
-# the third, rounding errors keep an entry of a degenerate solution away from 0.
-REQUIRED = [5000806, 5000880, 5000953]
+# the third, rounding errors keep an entry of a degenerate solution away from 0. In the fourth, all non-zero
+# right-hand sides are rounding noise.
+REQUIRED = [5000806, 5000880, 5000953, 5020572]
 SAMPLE += REQUIRED
 # The name, the loss and its slope, as functions of the scores and the labels.
 LOSSES = [

@@ -26,6 +26,8 @@ static const double CG_TOLERANCE = 1e-8;
  * count for less than the costs and the right-hand sides.
  */
 static const double OF_COEFFICIENT = 0.5, OF_OPERATOR = 0.1, OF_OTHER_DATA = 0.02;
+/* The importance of a pair of bounds that are known to matter. */
+static const double OF_TRUSTED_BOUNDS = 1;
 /* The scale of the Cauchy loss. A datum that misses by much more than a factor of exp(4) is an outlier. */
 static const double USUAL_MISFIT = 4;
 /* Scales are far apart if the geometric RMS of their ratios exceeds this. The restarts soon correct a smaller error. */
@@ -130,7 +132,7 @@ collect_terms(log_fit *fit, const p2pi_program *p, const double *t)
 
         if (p->x_0[k] == 0 || p2pi_is_at_limit(limits, p->x_0[k]))
             add_term(fit, k, 1, dim, p->f_0[k], OF_OPERATOR);
-        add_term(fit, k, -1, dim, limits.upper - limits.lower, OF_OTHER_DATA);
+        add_term(fit, k, -1, dim, limits.upper - limits.lower, p->trusts_bounds ? OF_TRUSTED_BOUNDS : OF_OTHER_DATA);
     }
     return has_constraints;
 }
@@ -210,15 +212,16 @@ fit_common_size(const log_fit *fit)
 
 /*
  * The loss is not convex, and the fit begins at the scales t. These decide if the data form two distant groups, which
- * may be real data and rounding noise, or real data and limits that stand for infinity.
+ * may be real data and rounding noise, or real data and limits that stand for infinity. With trusted bounds, it begins
+ * with plain least squares instead.
  * Test: test_rounding_noise_in_the_right_hand_sides_is_no_unit.
  */
 static void
-fit_from(const log_fit *fit, const double *t)
+fit_from(const log_fit *fit, const double *t, bool trusts_bounds)
 {
     for (size_t k = 0; k + 1 < fit->n; k++)
         fit->s[k] = log(t[k]);
-    for (int pass = 0; pass < REWEIGHTINGS; pass++) {
+    for (int pass = 0; pass < REWEIGHTINGS && !trusts_bounds; pass++) {
         fit_common_size(fit);
         reweight(fit);
     }
@@ -238,7 +241,7 @@ replace_if_far(const log_fit *fit, const p2pi_program *p, double *t)
     const size_t dim = p->sums->dim;
     double *fitted = fit->s, *old = fit->residual, squares = 0;
 
-    fit_from(fit, t);
+    fit_from(fit, t, p->trusts_bounds);
     for (size_t k = 0; k < dim; k++) {
         fitted[k] = exp(fit->s[k]);
         old[k] = t[k];

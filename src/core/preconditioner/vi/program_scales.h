@@ -24,6 +24,7 @@ typedef struct {
     const p2pi_jacobian_sums *sums;
     double weight;
     const double *x_0, *f_0;
+    bool trusts_bounds; /* the bounds, and not the right-hand sides, determine the size of the solution */
 } p2pi_program;
 
 typedef enum { P2PI_ROW_SUMS, P2PI_ROW_MAXIMA } p2pi_row_norm;

@@ -24,8 +24,10 @@ static const double FLOOR = 0.3;
 static const double PULL = 0.35;
 /* Number of undamped scaling passes at x_0. */
 enum { FIRST_PASSES = 4 };
-/* A Jacobian that was measured with poor scales may lack entries, so up to this many are fitted in turn. */
-enum { FITS_MAX = 3 };
+/* A Jacobian that was measured with poor scales may lack entries, so several are fitted in turn. */
+enum { FITS_MAX = 4 };
+/* An entry has outgrown the initial scales if it has moved this many times as far as their longest step. */
+static const double OUTGROWN = 1e4;
 /* Probe length, as a fraction of the displacement in the last cycle. */
 static const double PROBE_SHARE = 0.01;
 /* Largest entry of a probe when there is no displacement, as a fraction of rms(x), or of 1 if x is 0. */
@@ -418,15 +420,39 @@ remember_start(const p2pi_vi_restarts *self, p2p_view x, p2p_view f)
         self->first.t[k] = scale_at(self, k);
 }
 
-bool
-p2pi_vi_restarts_refit(const p2pi_vi_restarts *self, const p2pi_jacobian_sums *sums, double weight)
+/* Returns true if an entry of x has outgrown the initial scales, although it cannot diverge. */
+static bool
+heads_for_distant_bound(const p2pi_vi_restarts *self, const double *x)
 {
-    const p2pi_program program = { self->probes.problem, sums, weight, self->first.x, self->first.f };
+    double move = 0, step = 0;
 
-    if (self->s->fits == 0 || sums->is_void)
+    for (size_t k = 0; k < self->precond->dim; k++) {
+        const p2pi_limits limits = p2pi_limits_of(self->probes.problem, k);
+
+        step = fmax(step, fabs(self->first.f[k]) * self->first.t[k]);
+        if (isfinite(limits.upper - limits.lower))
+            move = fmax(move, fabs(x[k] - self->first.x[k]) / self->first.t[k]);
+    }
+    return move > OUTGROWN * step;
+}
+
+/*
+ * If the bounds dwarf all right-hand sides, the data do not show whether the former stand for infinity or the latter
+ * are rounding noise. The last fit is therefore reserved for an attempt that fails on its way to the bounds.
+ * Test: test_the_bounds_give_the_unit_if_all_right_hand_sides_are_noise.
+ */
+bool
+p2pi_vi_restarts_refit(const p2pi_vi_restarts *self, const p2pi_jacobian_sums *sums, double weight,
+                       const double *failed_at)
+{
+    const bool is_last = failed_at != NULL;
+    const p2pi_program program = { self->probes.problem, sums, weight, self->first.x, self->first.f, is_last };
+    const uint32_t reserved = is_last ? 0 : 1;
+
+    if (self->s->fits <= reserved || sums->is_void || (is_last && !heads_for_distant_bound(self, failed_at)))
         return false;
     self->s->starts_over = p2pi_program_rescale(&program, self->first.t);
-    self->s->fits = self->s->starts_over ? self->s->fits - 1 : 0;
+    self->s->fits = self->s->starts_over && !is_last ? self->s->fits - 1 : reserved;
     return self->s->starts_over;
 }
 

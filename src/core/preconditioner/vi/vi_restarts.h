@@ -83,9 +83,10 @@ void p2pi_vi_restarts_probe(p2pi_vi_restarts *self, p2p_view x, p2p_random draw)
 p2p_status p2pi_vi_restarts_renew(p2pi_vi_restarts *self, p2p_view x, p2p_view f, p2p_vec work);
 /**
  * At the root: test the initial scales against the Jacobian `sums` / `weight`. If it returns true, they have been
- * replaced, and the next origin should be `first.x`.
+ * replaced, and the next origin should be `first.x`. `failed_at` is NULL, or the end of a failed Newton attempt.
  */
-bool p2pi_vi_restarts_refit(const p2pi_vi_restarts *self, const p2pi_jacobian_sums *sums, double weight);
+bool p2pi_vi_restarts_refit(const p2pi_vi_restarts *self, const p2pi_jacobian_sums *sums, double weight,
+                            const double *failed_at);
 /**
  * After renewing, compute the point on which the verdict is based: the origin, with entries close to 0 or to a bound
  * snapped to that value. `start` is x_0, or empty for 0. Fails if the prox fails.
