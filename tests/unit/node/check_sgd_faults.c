@@ -6,7 +6,7 @@
  * without faults are empirical.
  */
 #include "core/base/text.h"
-#include "core/node/checks/common/check_state.h"
+#include "core/node/checks/waves/check_waves.h"
 #include "core/node/protocol/components.h"
 #include "swarms.h"
 
@@ -313,7 +313,11 @@ static const struct {
                 { RESTART_FROM_CHECKPOINT, { "topology=ring" } },
                 { PARTITION, { "topology=path" } },
                 { PARTITION, { "topology=ring" } },
-                { PARTITION, { "topology=complete" } } };
+                { PARTITION, { "topology=complete" } },
+                /* These models are large enough for the final average to be coded (final_coding.c). */
+                { RESTART, { "topology=ring", "problem=mlp:hidden=12" } },
+                { RESTART_FROM_CHECKPOINT, { "topology=path", "problem=mlp:hidden=12" } },
+                { PARTITION, { "topology=ring", "problem=mlp:hidden=12" } } };
 
 static bool
 has_ended(size_t rank)
@@ -517,6 +521,38 @@ note_longest_check(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, 
     return 1;
 }
 
+/* Returns what node 0 makes of an END whose last missed entry has this index. */
+static p2pi_change
+read_missed_entry(uint32_t count, size_t index)
+{
+    p2pi_check_message m = { .wave = P2PI_WAVE_END, .result = { .nodes = NODES, .findings.unsolved = 1 } };
+    p2pi_scores scores = { .missed.count = count };
+    uint8_t bytes[P2PI_CHECK_MESSAGE_MAX + sizeof scores];
+    const size_t start = p2pi_check_message_write(bytes, &m), len = sizeof scores.of + sizeof scores.missed;
+    p2pi_node_message message = { .header = p2pi_outbox_header(node(0)->outbox, P2PI_CHECK, 0, start + len) };
+
+    scores.missed.at[P2PI_NAMED_ENTRIES - 1] = (uint32_t)index;
+    memcpy(bytes + start, &scores, len);
+    message.packet = p2pi_outbox_packet(node(0)->outbox, &message.header, bytes);
+    const p2pi_change change = p2pi_check_read(node(0)->final_check, &message, &m);
+
+    p2pi_packet_release(&node(0)->node, &message.packet);
+    return change;
+}
+
+/* The verdict hands these indices to the application. */
+START_TEST(an_end_names_only_entries_that_exist)
+{
+    start("shard=shuffled", NULL, NULL);
+    run_to(1);
+    const size_t dim = node(0)->node.dim;
+
+    ck_assert_int_eq(read_missed_entry(P2PI_NAMED_ENTRIES, dim - 1), P2PI_ACCEPTED);
+    ck_assert_int_eq(read_missed_entry(P2PI_NAMED_ENTRIES, dim), P2PI_INVALID);
+    ck_assert_int_eq(read_missed_entry(P2PI_NAMED_ENTRIES + 1, 0), P2PI_INVALID);
+}
+END_TEST
+
 START_TEST(the_final_average_sends_no_whole_model)
 {
     size_t longest = 0;
@@ -547,6 +583,7 @@ sgd_faults_suite(void)
     tcase_add_loop_test(tc, the_mean_leaves_out_an_old_model, 0, 2);
     tcase_add_loop_test(tc, a_stop_gives_one_model, 0, STOPS);
     tcase_add_test(tc, the_final_average_sends_no_whole_model);
+    tcase_add_test(tc, an_end_names_only_entries_that_exist);
     tcase_add_test(tc, a_node_without_the_mean_has_a_partial_result);
     tcase_add_test(tc, a_stopped_run_resumes_as_if_nothing_had_happened);
     tcase_add_test(tc, a_partial_result_stays_partial_when_it_resumes);
