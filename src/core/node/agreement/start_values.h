@@ -58,6 +58,8 @@ void p2pi_start_values_conclude(p2pi_start_values *self, const p2pi_numbers *res
 bool p2pi_start_values_are_final(const p2pi_numbers *result);
 /** Complete phase 1 without messages, with this node's proposal as its result. */
 void p2pi_start_values_skip(p2pi_start_values *self);
+/** Returns true after p2pi_start_values_skip. */
+bool p2pi_start_values_has_skipped(const p2pi_start_values *self);
 /**
  * Process AGREE, AGREED or PROPOSE, which may complete the phase. On P2PI_ACCEPTED, call p2pi_start_values_report
  * again.
