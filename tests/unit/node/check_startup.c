@@ -20,6 +20,8 @@ static p2pi_sim_run *run;
 static outcome out;
 static size_t hellos;        /* apart from the first ones, which leave when the run is created */
 static double delay_to_leaf; /* additional seconds from node 1 to node 2 */
+static double convexity;     /* as the problem declares it; 0: unknown */
+static double initial_value; /* of each entry at node 3; the other nodes start at 0 */
 
 /* f_i(x) = |x - i|^2 / 2. Its constants are not declared, so the default method measures its step size. */
 static p2p_status
@@ -32,10 +34,23 @@ gradient(void *rank, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
 }
 
 static p2p_status
+initial_point(void *rank, p2p_vec x)
+{
+    for (size_t k = 0; k < x.dim; k++)
+        p2p_vec_set(x, k, (size_t)rank == 3 ? initial_value : 0);
+    return P2P_OK;
+}
+
+static p2p_status
 problem_of(void *user, size_t rank, p2p_problem **problem)
 {
     const p2p_layer layer = { .name = "x", .rows = SWARM_DIM, .cols = 1 };
-    const p2p_problem_vt table = { .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = gradient };
+    const p2p_problem_vt table = { .size = sizeof table,
+                                   .layers = &layer,
+                                   .layer_count = 1,
+                                   .grad = gradient,
+                                   .convexity = convexity,
+                                   .start = initial_point };
 
     (void)user;
     return p2p_problem_callback(problem, &table, (void *)rank, P2P_F64);
@@ -58,7 +73,7 @@ begin(const char *const *keys)
     p2p_node_config config;
 
     hellos = 0;
-    delay_to_leaf = 0;
+    delay_to_leaf = initial_value = 0;
     swarm = swarm_of(NODES, keys);
     config = config_of(swarm, &out);
     ck_ok(p2pi_sim_run_new(&run, &config, &links, problem_of, NULL));
@@ -70,6 +85,7 @@ end(void)
 {
     p2pi_sim_run_destroy(&run);
     p2p_swarm_destroy(&swarm);
+    convexity = 0;
 }
 
 static double
@@ -200,6 +216,40 @@ START_TEST(a_node_that_fails_while_the_swarm_waits_is_awaited)
 }
 END_TEST
 
+/*
+ * Node 2 keeps the first report of node 3, so the agreement finds that the initial points are equal. With a known
+ * convexity, the method's own bound ends the run, without a convergence check.
+ */
+START_TEST(a_restart_with_another_initial_point_gives_one_model)
+{
+    convexity = 1;
+    begin(KEYS("topology=path", "method=tree-lbfgs", "tolerance=1e-8", "connect-timeout=1h"));
+    p2pi_sim_run_kill(run, 0);
+    pass_seconds(20);
+    p2pi_sim_run_kill(run, 3);
+    initial_value = 8;
+    ck_ok(p2pi_sim_run_revive(run, 3));
+    pass_seconds(10);
+    ck_ok(p2pi_sim_run_revive(run, 0));
+    expect_undisturbed_result();
+    ck_assert_double_eq(spread_of(&out, NODES), 0);
+    ck_assert_double_eq_tol(out.x[0][0], 1.5, 1e-3);
+}
+END_TEST
+
+/* Node 1 fails before it passes on the second agreement, so node 2 gives up. All engines exist by then. */
+START_TEST(a_node_that_misses_the_second_agreement_fails_alone)
+{
+    begin(KEYS("topology=ring", "method=cold:step=0.5", "connect-timeout=100s"));
+    await_rounds(0);
+    p2pi_sim_run_kill(run, 1);
+    while (p2pi_sim_run_step(run))
+        continue;
+    ck_assert_int_ne(look(2).status, P2P_OK);
+    ck_with_log(&out, out.end[0] == P2P_END_TOLERANCE && out.end[3] == P2P_END_TOLERANCE, "%s", look(0).message);
+}
+END_TEST
+
 Suite *
 startup_suite(void)
 {
@@ -213,6 +263,8 @@ startup_suite(void)
     tcase_add_test(tc, the_first_vector_does_not_overtake_the_agreement);
     tcase_add_test(tc, a_node_that_cannot_begin_ends_the_others_with_its_reason);
     tcase_add_test(tc, a_node_that_fails_while_the_swarm_waits_is_awaited);
+    tcase_add_test(tc, a_restart_with_another_initial_point_gives_one_model);
+    tcase_add_test(tc, a_node_that_misses_the_second_agreement_fails_alone);
     suite_add_tcase(suite, tc);
     return suite;
 }
