@@ -17,12 +17,15 @@
 #include "core/node/checks/waves/check_waves.h"
 #include "core/problem/bound.h"
 #include "core/problem/evaluation.h"
+#include "core/problem/noise_units.h"
 
 #include <math.h>
 #include <p2popt/internal/problem_details.h>
 #include <string.h>
 
 enum { AT_START, AT_MEAN, QUESTIONS = AT_MEAN + P2PI_SLOPE_DRAWS };
+
+enum { TOY_DIM_MAX = 16 }; /* too few parameters for a useful neural network */
 
 struct p2pi_final_evaluations {
     p2p_problem *validation;
@@ -76,17 +79,6 @@ p2pi_checker_note_start(p2pi_checker *self, p2p_view x)
     self->final->has_start = true;
 }
 
-/* In the last quarter of a run the steps have nearly decayed, so its gradients show the slope near the result. */
-void
-p2pi_checker_note_gradient(void *checker, p2p_view g)
-{
-    const p2pi_checker *self = checker;
-    const int64_t rounds = self->node->values->rounds;
-
-    if (self->node->round >= rounds - rounds / 4)
-        p2pi_slope_test_note(self->slopes, g);
-}
-
 void
 p2pi_checker_copy_guard(p2pi_checker *self, const p2pi_gradient_guard *guard)
 {
@@ -128,10 +120,25 @@ draw_of(const p2pi_checker *self)
     return question < QUESTIONS ? P2P_ALL_SAMPLES - QUESTIONS + question : P2P_ALL_SAMPLES - 1 - question;
 }
 
-static p2p_view
-known_start(const p2pi_checker *self)
+/* A neural network cannot start with equal weights, because its hidden units would stay identical. */
+static bool
+may_be_network(const p2pi_checker *self)
 {
-    return self->final->has_start ? p2p_view_of(self->final->start) : p2p_nothing;
+    const p2p_problem *problem = self->problem;
+    const p2p_view start = p2p_view_of(self->final->start);
+    bool is_constant = self->final->has_start;
+
+    for (size_t k = 1; is_constant && k < start.dim; k++)
+        is_constant = p2p_vec_get(start, k) == p2p_vec_get(start, 0);
+    return (problem->flags & P2P_PROBLEM_NETWORK) ||
+           (!is_constant && (problem->dim > TOY_DIM_MAX || problem->layer_count > 1));
+}
+
+/* Additional draws would take too long in a large network, or in a loop that answers once per hop. */
+static bool
+may_draw_more(const p2pi_checker *self)
+{
+    return !p2pi_check_asks_application(self) && (self->problem->dim <= P2PI_SMALL_DIM_MAX || !may_be_network(self));
 }
 
 /*
@@ -151,9 +158,8 @@ take_answer(p2pi_checker *self, double value)
     if (wants_gradient(self)) {
         if (self->final->has_guard)
             p2pi_gradient_guard_apply(&self->final->guard, self->work);
-        /* An application-driven loop answers once per hop, so additional draws would take too long. */
         needs_more = p2pi_slope_test_take(self->slopes, self->final->question - AT_MEAN, p2p_view_of(self->work),
-                                          p2pi_check_asks_application(self) ? p2p_nothing : known_start(self));
+                                          may_draw_more(self));
     }
     self->final->question++;
     self->sums.given_value = NAN;
@@ -326,7 +332,8 @@ conclude(p2pi_checker *self, uint64_t bits, p2pi_judgement *j)
         const size_t sites = (size_t)self->s->contributors;
 
         self->scores.of[P2PI_SCORE_STEEPNESS] = (p2pi_score){ p2pi_slope_test_steepness(slopes, sites), 1 };
-        self->scores.missed = p2pi_slope_test_missed(slopes, sites, known_start(self), p2p_view_of(self->point));
+        self->scores.missed = p2pi_slope_test_missed(slopes, sites, may_be_network(self), p2p_view_of(self->point),
+                                                     p2pi_engine_vector(self->engine, P2PI_NOISE_LEVELS));
         j->result.findings.unsolved = self->scores.missed.count > 0 ? self->scores.missed.at[0] + 1 : 0;
     }
     j->result.nodes = (uint32_t)self->s->contributors;
