@@ -64,7 +64,7 @@ SAMPLE += [830188, 560103, 560341]
 # A descent attempt follows the ray of an unbounded problem.
 SAMPLE += [FIRST_RAY_SEED + k for k in range(4)]
 # SGD from 0, and from random points that are far away in the units of some entries.
-SAMPLE += [FIRST_SGD_SEED + k for k in (0, 3, 4, 2112, 4157, 4197)]
+SAMPLE += [FIRST_SGD_SEED + k for k in (0, 3, 4, 2112, 4137, 4157, 4197, 204089)]
 # Programs in extreme units. In the first one, the multipliers can grow until their rounding errors hide the costs.
 SAMPLE += [FIRST_UNITS_SEED + k for k in range(40, 52)]
 # These must be solved. In the first two, half of the first Jacobian vanishes in the rounding errors of the costs. In

@@ -260,7 +260,8 @@ insert_missed(const p2pi_slope_test *self, size_t k, p2pi_missed_entries *list)
  * Without the right units, an entry with small gradients moves too slowly, and one with large gradients oscillates.
  * In a possible neural network only the former counts, because a slope in the others merely shows that the run was
  * short. Nor does a steep slope towards 0, which is how weight decay acts on weights that the network does not use.
- * Rare features have small gradients in any unit, and are ignored.
+ * Rare features have small gradients in any unit, and are ignored. So is a steep slope in an entry that has a unit: it
+ * shows that the gradient has little noise, as with a tiny feature under a penalty, and not that the entry is stuck.
  */
 p2pi_missed_entries
 p2pi_slope_test_missed(const p2pi_slope_test *self, size_t sites, bool may_be_network, p2p_view x, p2p_view levels)
@@ -280,7 +281,8 @@ p2pi_slope_test_missed(const p2pi_slope_test *self, size_t sites, bool may_be_ne
         const bool is_decay = m.mean * p2p_vec_get(x, k) > 0 && p2pi_is_steep(ratio_of(self, m));
         const bool is_stuck = largest > NETWORK_SPREAD * m.size && !is_decay;
         const bool has_unit = levels.data != NULL && p2p_vec_get(levels, k) > 0;
-        const bool is_ignored = has_unit || is_rare(m) || (may_be_network && !is_stuck);
+        const bool is_quiet = has_unit && p2pi_is_steep(ratio_of(self, m));
+        const bool is_ignored = is_quiet || is_rare(m) || (may_be_network && !is_stuck);
 
         if (is_ignored || ratio_of(self, m) <= slight)
             continue;

@@ -13,7 +13,6 @@
  * noise, and it depends on the minibatch size.
  *
  * The same ratio, entry by entry, finds those that SGD has missed because their scale differs widely from the others'.
- * This concerns only the entries for which variable_units.h has no unit.
  *
  * Source: Rao, "Large sample tests of statistical hypotheses", Proc. Cambridge Philos. Soc. 44, 1948.
  */
