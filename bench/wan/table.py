@@ -29,9 +29,10 @@ CONTENDERS = {
 }
 STABLE = [f"{profile} {data}" for profile in network.PROFILES for data in regression.PROBLEMS]
 FAULTY = "cell digits"
-# The options of run.py, the timeout in seconds that suited gloo and sockets best, and those that can take part. An MPI
+# The options of run.py, the timeout in seconds that suited gloo best, and those that can take part. An MPI
 # job cannot restart or reach a site behind NAT, and the competitors have no way to find a listening site's new address.
 RESTARTING = ["default", "tree-lbfgs", "gloo, tuned", "sockets"]
+SOCKETS_TIMEOUT = 10  # its restart is so cheap that this beat 40 and 300 s
 FAULTS = {
     "random outages": ("--outages 10", 300, [*RESTARTING, "MPI"]),
     "outage of 30 s": ("--event 4:down:2 --event 34:up:2", 40, [*RESTARTING, "MPI"]),
@@ -47,7 +48,8 @@ def commands():
     cells = {(row, column): f"{row} {words}" for row in STABLE for column, words in CONTENDERS.items()}
     for row, (events, timeout, columns) in FAULTS.items():
         for column in columns:
-            option = f" timeout={timeout}" if CONTENDERS[column].startswith(("gloo", "sockets")) else ""
+            seconds = {"gloo, tuned": timeout, "sockets": SOCKETS_TIMEOUT}.get(column)
+            option = f" timeout={seconds}" if seconds else ""
             cells[row, column] = f"{FAULTY} {CONTENDERS[column]}{option} {events}"
     return cells
 
