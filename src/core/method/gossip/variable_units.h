@@ -44,7 +44,7 @@ bool p2pi_variable_units_begin(p2pi_variable_units *self, const p2p_context *m);
 void p2pi_variable_units_take(p2pi_variable_units *self, const p2p_context *m, bool is_first, double *steps);
 /** Compute new levels and units. Returns true if the units have changed, or if round 0 calls for a second trial. */
 bool p2pi_variable_units_renew(p2pi_variable_units *self, const p2p_context *m);
-/** Returns a message in the units, so that a compressor treats all entries alike. */
+/** Returns a message in the units, so that a compressor treats all entries equally. */
 p2p_view p2pi_variable_units_encode(p2pi_variable_units *self, p2p_view message);
 /** Returns a copy of the edge in the units of x, and fills `own` and `other`. `levels` is its edge of `collective`. */
 p2p_edge p2pi_variable_units_decode(p2pi_variable_units *self, const p2p_edge *edge, const p2p_edge *levels);
