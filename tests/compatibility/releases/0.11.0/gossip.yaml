@@ -10,11 +10,11 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "8a>]F>?!Au=:RWT/&[(>.@xdr[F0C5OI]=E0o>bm"
-    signing-key: "{lWLGRG?@#Y3{vz?H!Ik5a7YeYd{(EKKtD<(nw[!"
+    key: ">:glu-%Rmy)uVXM(g%W<u$fEfm%.EFPODwX?I7#u"
+    signing-key: "a^vj@qUCvo:}Sb4k[C3XSk?%qs:W+LpOIaP/C1XP"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "4A1%u/}an2efsPr/ZAI&KlSj[mSW31qX%xXw(TQc"
-    signing-key: "H7.fcg}fq:9YVI%+pCsS@]z}P3Q^lmZS22!-X/P="
+    key: "<-=*fw$t2FLop<8bad.XEz9s3=/hN?1c3AaYLOfe"
+    signing-key: "7*&n(7YGUyEBgs[kP)a#oSZq)9g6jU>linYo)Xiv"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "k/Y%n*@]a2G6}hET30vMM^U=)0aTNU@]XGg:x#UP"
-    signing-key: "qkw%ZCNPIEFG(x%Y7+9=I!l9F=+u}Vqi8.Z9273)"
+    key: "l7jHzk}S{%-.%cGv?&LkcEk)p5xX/13bb:]B=ndN"
+    signing-key: "UICeKFJ[a&W=fXh@^[qOP%jjKqF/TbUyA1Hmv0.v"

@@ -12,8 +12,8 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "!c+$*hhvw!vLe}^F6]le.[7R5*>aV8@+^}RP.u]D"
-    signing-key: "L+XFk>1=gZQ)[+(DF*KgD%NH3acP9gu(5[.g@HA-"
+    key: "s{Px{<mSEn?x-@+a!y8N/QG.f0v$G3<SHG8D8/?B"
+    signing-key: "NPEFIEOYkm8JZluOKAxgVQn)?k0>&yD#tTX*t-?1"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "upMz)+PH}Hl:j^1Cm1nfDn*-8MFdT^Z.+:FK2H(G"
-    signing-key: "p6gY9N+]gAmi9+w/eF.lsyNDr&4Ik%j7&A?t2-#8"
+    key: "KsgcIBN1cFKgF@cSyDe-i3^/B?8sQTmz$r5XguSN"
+    signing-key: "^k]%w]0v8QCUbkrH?dM</@:Qen=sNfV{U{tpl(gF"

@@ -19,11 +19,11 @@ columns: |2
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "!kEXp[:ku81S{D05)RwjXq*tco7i2q7S3.QGK}b7"
-    signing-key: "vnyI4-zXOt}}}XjhrzgI{g!I=MF-2haRUIIf%!S7"
+    key: "u03*kRVzzBtse*)&mRKw6M>b&NHYS@/91?i.K&b&"
+    signing-key: "Xh!h=JC{.YdC%!/7Zaa]egtcSF1f#T?y{#iKdVKx"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "*b!bDgQuK4H%D>8@osT*}l.Pcg0XPYWsn@L4rh$Q"
-    signing-key: "KEb.1MFnc33QbCnyyeG<eypbW<5:0!*7&VjF}vWa"
+    key: "9(Zxo.[}AOFW<9+w/LVI>Gyq:6ahTkyhQEfcO-}y"
+    signing-key: "*oQH*-FXXzaoV3/dR.?CN$>^LX*8&Ys#5iW8bqHW"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "Bl%GkAx46pL4{q-WT/H>6e9aSRz20A]wS{JE}=.G"
-    signing-key: "=8)]XJLp[A+].Pp}UoIE+z=ak*-#K5Kyoab8JBKf"
+    key: "O8X.v6g{WE:fzR&]X=b>92wQXgurQK*6nDDef^dZ"
+    signing-key: "7IiP.n<2yy()s]>YRWuq+#&YnjUa0)hg#u-TlH}1"
