@@ -38,9 +38,9 @@ p2p_identity_new(p2p_identity *out)
     return p2p_fail(P2P_EIO, "a key pair cannot be generated: %s", zmq_strerror(zmq_errno()));
 }
 
-/* Read the text of a file to which only its owner has access. */
+/* Read the text and the permissions of a key file. */
 static p2p_status
-read_private(const char *path, char text[CERTIFICATE_MAX + 1])
+read_key_file(const char *path, char text[CERTIFICATE_MAX + 1], unsigned *mode)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     p2p_status st = P2P_OK;
@@ -54,9 +54,8 @@ read_private(const char *path, char text[CERTIFICATE_MAX + 1])
         st = p2p_fail(P2P_EIO, "%s: cannot be read: %s", path, strerror(errno));
     else if (!S_ISREG(info.st_mode))
         st = p2p_fail(P2P_EIO, "%s: expected a file", path);
-    else if (info.st_mode & 077)
-        st = p2p_fail(P2P_EREFUSED, "%s: mode %04o lets others read the secret key; run chmod 600 on it", path,
-                      (unsigned)info.st_mode & 07777);
+    else
+        *mode = info.st_mode & 07777;
     while (st == P2P_OK && used < CERTIFICATE_MAX && (got = read(fd, text + used, CERTIFICATE_MAX - used)) > 0)
         used += (size_t)got;
     if (st == P2P_OK && got < 0)
@@ -120,14 +119,17 @@ p2p_status
 p2p_identity_read(p2p_identity *out, const char *path)
 {
     char text[CERTIFICATE_MAX + 1];
+    unsigned mode = 0;
     p2p_status st;
 
     if (out == NULL || path == NULL)
         return p2pi_fail_null(__func__);
     memset(out, 0, sizeof *out);
-    st = read_private(path, text);
+    st = read_key_file(path, text, &mode);
     if (st == P2P_OK)
         st = parse_key_pair(out, path, text);
+    if (st == P2P_OK && (mode & 077)) /* only now is the file known to hold a secret */
+        st = p2p_fail(P2P_EREFUSED, "%s: mode %04o lets others read the secret key; run chmod 600 on it", path, mode);
     sodium_memzero(text, sizeof text);
     sodium_stackzero(KEY_STACK);
     if (st != P2P_OK)

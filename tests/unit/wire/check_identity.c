@@ -69,6 +69,16 @@ START_TEST(readable_files_are_refused)
 }
 END_TEST
 
+START_TEST(a_public_file_is_not_taken_for_an_exposed_secret)
+{
+    p2p_identity read;
+
+    put("curve\n    public-key = \"%s\"\n%s", fresh.public_key, "");
+    chmod(path, 0644);
+    ck_fails(p2p_identity_read(&read, path), P2P_EPARSE, "has no secret-key; expected a secret key file");
+}
+END_TEST
+
 START_TEST(what_is_no_certificate_is_refused)
 {
     p2p_identity read, other;
@@ -117,6 +127,7 @@ identity_suite(void)
     tcase_add_checked_fixture(tc, setup, teardown);
     tcase_add_test(tc, certificates_are_read);
     tcase_add_test(tc, readable_files_are_refused);
+    tcase_add_test(tc, a_public_file_is_not_taken_for_an_exposed_secret);
     tcase_add_test(tc, what_is_no_certificate_is_refused);
     tcase_add_test(tc, large_binary_and_missing_files_are_refused);
     suite_add_tcase(suite, tc);
