@@ -64,7 +64,7 @@ AS_IF([test "x$enable_sanitize" = xyes], [
 AS_IF([test "x$enable_fuzz" = xyes], [
   P2P_CFLAGS="$P2P_CFLAGS -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=all -Wno-pass-failed"
   P2P_LDFLAGS="-fsanitize=address,undefined"])
-AS_IF([test "$enable_small" = yes], [P2P_PACK_RELOCATIONS])
+P2P_PACK_RELOCATIONS
 AM_CONDITIONAL([LINUX], [test "${host_os#linux}" != "$host_os"])
 AM_CONDITIONAL([SANITIZE], [test "x$enable_sanitize" = xyes])
 AM_CONDITIONAL([FUZZ], [test "x$enable_fuzz" = xyes])
@@ -92,4 +92,4 @@ AC_SUBST([P2P_LDFLAGS])
 AC_CONFIG_FILES([Makefile])
 AC_OUTPUT
 p2p_libraries="BLAS: $with_blas, KLU: $with_klu, YAML: $with_yaml"
-AC_MSG_NOTICE([$p2p_libraries, formats: $enable_formats, tool: $enable_tool, web page: $enable_web])
+AC_MSG_NOTICE([$p2p_libraries, formats: $enable_formats, tool: $enable_tool, web page: $enable_web, catalogue: $enable_catalogue])

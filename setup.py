@@ -27,6 +27,7 @@ def install_into(folder: Path) -> Path:
     # libtool adds no search path for /usr/lib, so the commands get the one of LD_RUN_PATH.
     variables = {"CFLAGS": "-O2", **os.environ, "LD_RUN_PATH": "$ORIGIN/../lib"}
     configure = [TREE / "configure", "-q", "--prefix=/usr", "--libdir=/usr/lib", "--disable-static", "PYTHON=:"]
+    configure.append("p2p_cv_pack_relocations=no")  # they would tie the wheel to glibc 2.36 or later
     make = ["make", "-s", f"-j{os.environ.get('JOBS') or os.cpu_count()}", "install-strip", f"DESTDIR={folder}"]
     for command in configure, make:
         subprocess.run(command, cwd=folder, env=variables, check=True)

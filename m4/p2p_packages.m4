@@ -1,11 +1,13 @@
 # The parts of p2popt that a build may leave out, and their packages. See p2popt-build(7).
 
 # P2P_PARTS
-# Sets each of with_blas, with_klu, with_yaml, enable_formats, enable_tool and enable_web to yes or no.
+# Sets each of with_blas, with_klu, with_yaml, enable_catalogue, enable_formats, enable_tool and enable_web to yes or no.
 AC_DEFUN([P2P_PARTS], [
 AC_ARG_ENABLE([small], [AS_HELP_STRING([--enable-small],
   [optimise for size, and turn the tool, the web page, the formats, BLAS, KLU and YAML off unless they are asked for])],
   [], [enable_small=no])
+AC_ARG_ENABLE([catalogue], [AS_HELP_STRING([--disable-catalogue],
+  [leave out the research methods, compressors and aggregators])], [], [enable_catalogue=yes])
 AC_ARG_ENABLE([tool], [AS_HELP_STRING([--disable-tool], [leave out p2popt and p2popt-lab, which need czmq])])
 AC_ARG_ENABLE([web], [AS_HELP_STRING([--disable-web], [leave out the web page and the metrics server of the tool])])
 AC_ARG_ENABLE([formats], [AS_HELP_STRING([--disable-formats],
@@ -15,7 +17,8 @@ AC_ARG_WITH([klu], [AS_HELP_STRING([--without-klu], [leave out the sparse solver
 AC_ARG_WITH([yaml], [AS_HELP_STRING([--without-yaml], [leave out the parser of swarm.yaml, and therefore the tool])])
 
 for p2p_given in "enable-small=$enable_small" "enable-tool=$enable_tool" "enable-web=$enable_web" \
-    "enable-formats=$enable_formats" "with-blas=$with_blas" "with-klu=$with_klu" "with-yaml=$with_yaml"; do
+    "enable-formats=$enable_formats" "with-blas=$with_blas" "with-klu=$with_klu" "with-yaml=$with_yaml" \
+    "enable-catalogue=$enable_catalogue"; do
   AS_CASE([$p2p_given], [*= | *=yes | *=no], [], [AC_MSG_ERROR([--$p2p_given: expected yes or no])])
 done
 
@@ -38,11 +41,12 @@ AS_IF([test "$enable_web $enable_tool" = "yes no"],
 AM_CONDITIONAL([WITH_BLAS], [test "$with_blas" = yes])
 AM_CONDITIONAL([WITH_KLU], [test "$with_klu" = yes])
 AM_CONDITIONAL([WITH_YAML], [test "$with_yaml" = yes])
+AM_CONDITIONAL([WITH_CATALOGUE], [test "$enable_catalogue" = yes])
 AM_CONDITIONAL([WITH_FORMATS], [test "$enable_formats" = yes])
 AM_CONDITIONAL([WITH_TOOL], [test "$enable_tool" = yes])
 AM_CONDITIONAL([WITH_WEB], [test "$enable_web" = yes])
-AM_CONDITIONAL([WITH_ALL], [test "$with_blas $with_klu $enable_web" = "yes yes yes"])
-AM_CONDITIONAL([WITH_NO_PART], [test "$with_blas $with_klu $with_yaml $enable_formats" = "no no no no"])
+AM_CONDITIONAL([WITH_ALL], [test "$with_blas $with_klu $enable_web $enable_catalogue" = "yes yes yes yes"])
+AM_CONDITIONAL([WITH_NO_PART], [test "$with_blas $with_klu $with_yaml $enable_formats $enable_catalogue" = "no no no no yes"])
 
 dnl The copies of the kernels for AVX2 and AVX-512 are a quarter of the library.
 AS_IF([test "$enable_small" = yes], [: ${CFLAGS="-g -Os"} ${p2p_cv_target_clones=no}])
@@ -56,17 +60,18 @@ AC_DEFUN([P2P_MISSING], [p2p_missing="$p2p_missing
 # P2P_PACKAGE(PREFIX, MODULE, DEBIAN-PACKAGE, [OPTION])
 AC_DEFUN([P2P_PACKAGE], [PKG_CHECK_MODULES([$1], [$2], [], [P2P_MISSING([$2], [$3], [$4])])])
 
-# P2P_LAPACKE
-# Debian has LAPACKE in a library of its own. conda-forge and Homebrew have it inside OpenBLAS.
-AC_DEFUN([P2P_LAPACKE], [
-AC_MSG_CHECKING([for LAPACKE inside OpenBLAS])
-p2p_saved_CFLAGS=$CFLAGS p2p_saved_LIBS=$LIBS
-CFLAGS="$CFLAGS $BLAS_CFLAGS" LIBS="$BLAS_LIBS $LIBS"
-AC_LINK_IFELSE([AC_LANG_PROGRAM([[#include <lapacke.h>]], [[return LAPACKE_dpotrf(LAPACK_COL_MAJOR, 'L', 0, 0, 1);]])],
-  [p2p_inside=yes], [p2p_inside=no])
-CFLAGS=$p2p_saved_CFLAGS LIBS=$p2p_saved_LIBS
-AC_MSG_RESULT([$p2p_inside])
-AS_IF([test "$p2p_inside" = no], [P2P_PACKAGE([LAPACKE], [lapacke], [liblapacke-dev], [--without-blas])])
+# P2P_LAPACK
+# OpenBLAS includes LAPACK unless it was built with NO_LAPACK. In that case, a separate library is added to BLAS_LIBS.
+AC_DEFUN([P2P_LAPACK], [
+AC_MSG_CHECKING([for LAPACK])
+p2p_saved_LIBS=$LIBS p2p_lapack=no
+for p2p_libs in "$BLAS_LIBS" "-llapack $BLAS_LIBS"; do
+  LIBS="$p2p_libs $p2p_saved_LIBS"
+  AC_LINK_IFELSE([AC_LANG_CALL([], [dsyevd_])], [p2p_lapack=yes BLAS_LIBS=$p2p_libs; break])
+done
+LIBS=$p2p_saved_LIBS
+AC_MSG_RESULT([$p2p_lapack])
+AS_IF([test "$p2p_lapack" = no], [P2P_MISSING([LAPACK], [liblapack-dev], [--without-blas])])
 ])
 
 # P2P_KLU
@@ -93,7 +98,7 @@ P2P_PACKAGE([SODIUM], [libsodium >= 1.0.18], [libsodium-dev])
 AC_CHECK_HEADER([Random123/philox.h], [], [P2P_MISSING([Random123/philox.h], [librandom123-dev])])
 AS_IF([test "$with_blas" = yes], [
   P2P_PACKAGE([BLAS], [openblas], [libopenblas-dev], [--without-blas])
-  P2P_LAPACKE])
+  AS_IF([test -n "$BLAS_LIBS"], [P2P_LAPACK])])
 AS_IF([test "$with_klu" = yes], [P2P_KLU])
 AS_IF([test "$with_yaml" = yes], [P2P_PACKAGE([YAML], [yaml-0.1], [libyaml-dev], [--without-yaml])])
 dnl The golden tests read JSON in every build.
@@ -114,7 +119,8 @@ AS_IF([test -n "$p2p_missing"], [AC_MSG_ERROR([these packages are missing (with 
 
 # P2P_PACK_RELOCATIONS
 # The tables of options have 12,000 pointers, and an unpacked relocation has 24 bytes. Some linkers accept the option
-# although their C library cannot load the result, so the test runs a program.
+# although their C library cannot load the result, so the test runs a program. A build that must also run with a glibc
+# before 2.36 passes p2p_cv_pack_relocations=no.
 AC_DEFUN([P2P_PACK_RELOCATIONS], [
 AC_CACHE_CHECK([whether packed relocations work], [p2p_cv_pack_relocations],
   [p2p_saved_LDFLAGS=$LDFLAGS

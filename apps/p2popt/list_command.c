@@ -155,7 +155,7 @@ print_member(p2p_family family, const p2p_entry *entry, bool full)
     if (family == P2P_FAMILY_COMPRESSOR)
         print_compressor(entry, mark);
     else if (evidence != NULL)
-        terminal_field(stdout, HELP_COLUMN, entry->name, "%s%s [checked %s]", mark, entry->help, evidence);
+        terminal_field(stdout, HELP_COLUMN, entry->name, "%s%s [%s]", mark, entry->help, evidence);
     else
         terminal_field(stdout, HELP_COLUMN, entry->name, "%s%s", mark, entry->help);
     if (!full)
@@ -206,7 +206,7 @@ json_member(p2p_family family, const p2p_entry *entry)
         json_object_set_new(member, "class", json_string(class));
     }
     if (family == P2P_FAMILY_METHOD)
-        json_object_set_new(member, "checked", json_pack("s?", p2p_method_evidence(entry)));
+        json_object_set_new(member, "evidence", json_pack("s?", p2p_method_evidence(entry)));
     return member;
 }
 

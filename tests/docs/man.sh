@@ -92,9 +92,9 @@ form() { # FAMILY START...
     result $? "the entries of the $family have all parts"
 }
 form methods ".It Messages" ".It Compressor" ".It Topology" ".It Convergence" Source:
-! p2popt list methods | grep -v '\[checked .*\]$' >out && ! grep '^Checked ' methods >out
-result $? "the list says how each method was checked, and the pages do not repeat it"
-ran=$(p2popt list methods | grep -c 'which we have run') rebuilt=$(p2popt list methods | grep -c 'as a reconstruction')
+! p2popt list methods | grep -vE '\[(checked against .*|a reconstruction from the abstract|our own design)\]$' >out && ! grep '^Checked ' methods >out
+result $? "the list gives the evidence for each method, and the pages do not repeat it"
+ran=$(p2popt list methods | grep -c 'which we have run') rebuilt=$(p2popt list methods | grep -c 'a reconstruction')
 grep -L "[^0-9]$ran methods" "$SRCDIR/README.md" "$man/p2popt-methods.7" >out
 grep -L "[^0-9]$rebuilt methods" "$SRCDIR/README.md" "$man/p2popt-methods.7" >>out
 ! grep -q . out

@@ -1,9 +1,16 @@
-# A build that lacks a part runs only these suites. The others need the tool, the sample data, JSON, YAML or LAPACK.
-# Within these suites, such a case has the tag "all-parts".
-reduced_programs = check_aggregate check_api check_api_runs check_base check_transport
+# A build that lacks a part runs only these suites. The others need the tool, the sample data, JSON, YAML, LAPACK
+# or the catalogue. Within these suites, such a case has the tag "all-parts".
+reduced_programs = check_base check_transport
 reduced_scripts =
+if WITH_CATALOGUE
+reduced_programs += check_aggregate check_api check_api_runs
 if HAVE_JANSSON
 reduced_scripts += tests/golden/golden.sh
+endif
+else
+if WITH_TOOL
+reduced_scripts += tests/packaging/core-alone.sh
+endif
 endif
 
 # The library without any part. small.sh compares it with the full library in the folder FULL_BUILD.

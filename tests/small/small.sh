@@ -22,7 +22,7 @@ configures() {
         KLU_LIBS=-lmissing "$@") >out 2>&1
 }
 names_all_missing() {
-    ! configures && said out "libopenblas-dev, or configure with --without-blas" "liblapacke-dev, or configure with --without-blas" \
+    ! configures && said out "libopenblas-dev, or configure with --without-blas" \
         "libyaml-dev, or configure with --without-yaml" "libczmq-dev, or configure with --disable-tool" \
         "libmicrohttpd-dev, or configure with --disable-web" "libsuitesparse-dev, or configure with --without-klu" || return 1
     for package in libjansson-dev libexpat1-dev zlib1g-dev libminizip-dev; do
@@ -43,7 +43,7 @@ unless "$in_tree" "a value other than yes and no is refused" refuses "--with-bla
 includes_no_other_package() {
     ar t "$BUILDDIR/.libs/libinternal.a" | sed 's|\(.*\)\.o$|/\1.Plo|' >linked &&
         find "$BUILDDIR/src" -name '*.Plo' | grep -Ff linked | xargs cat >headers && said headers /zmq.h &&
-        ! grep -E '/(cblas|lapacke|klu|jansson|yaml|expat|zlib|unzip|zip|czmq|microhttpd)\.h' headers
+        ! grep -E '/(cblas|klu|jansson|yaml|expat|zlib|unzip|zip|czmq|microhttpd)\.h' headers
 }
 check "the sources include no header of another package" includes_no_other_package
 

@@ -35,7 +35,7 @@ P2P_API const p2p_entry *p2p_family_entry(p2p_family family, size_t index);
 P2P_API const char *p2p_family_recommended(p2p_family family, size_t index);
 
 /** The result of p2p_method_evidence for a method that has not been published. */
-#define P2P_OWN_DESIGN "as our own design"
+#define P2P_OWN_DESIGN "our own design"
 
 /**
  * Return a phrase such as P2P_OWN_DESIGN that says how a built-in method was validated, or NULL for any other entry.

@@ -12,11 +12,9 @@ libinternal_la_SOURCES += \
 	%D%/quantisers/cnat.c \
 	%D%/quantisers/dithering.c \
 	%D%/quantisers/fosgd.c \
-	%D%/quantisers/fp.c \
 	%D%/quantisers/max_norm.c %D%/quantisers/max_norm.h \
 	%D%/quantisers/max_norm_collective.c \
 	%D%/quantisers/onebit.c \
-	%D%/quantisers/round.c \
 	%D%/quantisers/sdither.c \
 	%D%/quantisers/spherical.c \
 	%D%/quantisers/terngrad.c \
@@ -36,7 +34,6 @@ libinternal_la_SOURCES += \
 	%D%/sparsifiers/sidco.c \
 	%D%/sparsifiers/sym_threshold.c \
 	%D%/sparsifiers/symwanda.c \
-	%D%/sparsifiers/threshold.c \
 	%D%/sparsifiers/vgc.c \
 	%D%/wrappers/induced.c \
 	%D%/wrappers/lhc.c \

@@ -1,11 +1,9 @@
 libinternal_la_SOURCES += \
-	%D%/games/extragradient_gossip.c \
 	%D%/games/inner_game.c %D%/games/inner_game.h \
 	%D%/games/masha.c \
 	%D%/games/optimistic_masha.c \
 	%D%/games/svogs.c \
 	%D%/games/three_pillars.c \
-	%D%/gossip/chebyshev.c %D%/gossip/chebyshev.h \
 	%D%/gossip/choco_opt.c \
 	%D%/gossip/compressed_tracking.c \
 	%D%/gossip/deepsqueeze.c \
@@ -13,7 +11,6 @@ libinternal_la_SOURCES += \
 	%D%/gossip/lead.c \
 	%D%/gossip/msda.c \
 	%D%/gossip/opapc.c \
-	%D%/gossip/sgp.c \
 	%D%/gossip/sppm_ball.c \
 	%D%/local/a2sgd.c \
 	%D%/local/compressed_scaffnew.c \
@@ -21,33 +18,25 @@ libinternal_la_SOURCES += \
 	%D%/local/liec.c \
 	%D%/local/scafflix.c \
 	%D%/local/scaffnew.c \
-	%D%/matrices.c %D%/matrices.h \
-	%D%/newton/common_scale.c %D%/newton/common_scale.h \
 	%D%/newton/hessians.c %D%/newton/hessians.h \
 	%D%/newton/newton.c \
 	%D%/newton/newton_both_ways.c \
 	%D%/newton/newton_some_workers.c \
-	%D%/newton/newton_tracking.c \
 	%D%/newton/proximal_newton.c \
-	%D%/newton/trust_region.c %D%/newton/trust_region.h \
-	%D%/outer/diloco.c \
 	%D%/outer/noloco.c \
 	%D%/outer/streaming_diloco.c \
-	%D%/outer/two_levels.c %D%/outer/two_levels.h \
 	%D%/parallel/accelerated.c \
 	%D%/parallel/bidirectional.c \
 	%D%/parallel/cafe.c \
 	%D%/parallel/chunked_dct.c %D%/parallel/chunked_dct.h \
-	%D%/parallel/common_shift.c \
+	%D%/parallel/compressed_training.c \
 	%D%/parallel/corrected_feedback.c \
 	%D%/parallel/custom.c \
 	%D%/parallel/dasha.c \
 	%D%/parallel/decoupled_momentum.c \
 	%D%/parallel/deep_compression.c \
 	%D%/parallel/ef21_sgdm.c \
-	%D%/parallel/estimator_rows.c \
 	%D%/parallel/flat_onebit.c %D%/parallel/flat_onebit.h \
-	%D%/parallel/local_steps.c \
 	%D%/parallel/majority.c \
 	%D%/parallel/marina.c \
 	%D%/parallel/momentum.c \

@@ -1,6 +1,7 @@
 /* The aggregator registry: the entries of aggregators.def, followed by those that the application has registered. */
 #include "core/aggregate/aggregator_family.h"
 #include "core/aggregate/rule.h"
+#include "core/base/catalogue.h"
 #include "core/base/fail.h"
 #include "core/base/sized.h"
 

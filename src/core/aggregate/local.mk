@@ -5,6 +5,7 @@ libinternal_la_SOURCES += \
 	%D%/clip_rules.c \
 	%D%/column_precond.c %D%/column_precond.h \
 	%D%/attacker_weight.h \
+	%D%/geometric_median.c \
 	%D%/mean_rule.c \
 	%D%/mixing_rules.c \
 	%D%/rule.h \

@@ -1,8 +1,10 @@
 /* Spec strings "name:key=value,key=value" parsed into parameter structs by option tables (spec.h). */
 #include "core/base/spec.h"
 
+#include "core/base/catalogue.h"
 #include "core/base/common_names.h"
 #include "core/base/fail.h"
+#include "core/base/left_out.h"
 #include "core/base/option_value.h"
 #include "core/base/spec_reader.h"
 #include "core/base/text.h"
@@ -62,6 +64,9 @@ p2pi_spec_find(const char *family, p2pi_span name, const p2p_entry *(*at)(size_t
             *index = i;
             return P2P_OK;
         }
+    if (p2pi_catalogue_has(family, name))
+        return p2p_fail(P2P_ENOTSUP, "%s \"%.*s\": " P2PI_LEFT_OUT("catalogue", "--enable-catalogue"), family,
+                        (int)name.len, name.at);
     return own != NULL ? p2pi_spec_find(family, p2pi_span_of(own), at, index) : unknown_name(family, name, at);
 }
 

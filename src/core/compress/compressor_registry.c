@@ -1,6 +1,7 @@
 /* The compressor registry: the entries of compressors.def, followed by those that the application has registered. */
 #include "core/compress/compressor_registry.h"
 
+#include "core/base/catalogue.h"
 #include "core/compress/custom_compressor.h"
 
 #include <string.h>

@@ -49,11 +49,14 @@ libinternal_la_SOURCES += \
 libinternal_la_SOURCES += \
 	%D%/sparsifiers/identity_compressor.c \
 	%D%/sparsifiers/randk.c \
+	%D%/sparsifiers/threshold.c \
 	%D%/sparsifiers/topk.c
 
 libinternal_la_SOURCES += \
 	%D%/quantisers/bounded.c \
+	%D%/quantisers/fp.c \
 	%D%/quantisers/qsgd.c \
+	%D%/quantisers/round.c \
 	%D%/quantisers/sign.c \
 	%D%/quantisers/steps.c %D%/quantisers/steps.h
 

@@ -19,6 +19,7 @@ libinternal_la_SOURCES += \
 	%D%/gossip/admm.c %D%/gossip/admm_edge.c %D%/gossip/admm_edge.h \
 	%D%/gossip/admm_penalty.c %D%/gossip/admm_penalty.h \
 	%D%/gossip/couplings.c %D%/gossip/couplings.h \
+	%D%/gossip/chebyshev.c %D%/gossip/chebyshev.h \
 	%D%/gossip/choco.c \
 	%D%/gossip/cold.c %D%/gossip/cold_parameters.c %D%/gossip/cold_state.h %D%/gossip/measured_cold.c \
 	%D%/gossip/consensus_gossip.c \
@@ -36,16 +37,29 @@ libinternal_la_SOURCES += \
 	%D%/gossip/optimiser_acold.c %D%/gossip/optimiser_acold.h \
 	%D%/gossip/robust.c \
 	%D%/gossip/robust_step.c %D%/gossip/robust_step.h \
-	%D%/gossip/safeguard.c %D%/gossip/safeguard.h
+	%D%/gossip/safeguard.c %D%/gossip/safeguard.h \
+	%D%/gossip/sgp.c
 
 # Data-parallel methods: one composition of sources and links, and its rows.
 libinternal_la_SOURCES += \
 	%D%/parallel/byz_ef21.c \
 	%D%/parallel/compose.c %D%/parallel/compose.h %D%/parallel/compose_parts.c \
 	%D%/parallel/downlinks.c \
+	%D%/parallel/estimator_rows.c \
+	%D%/parallel/common_shift.c %D%/parallel/local_steps.c %D%/parallel/shifted_steps.h \
 	%D%/parallel/step_guard.c %D%/parallel/step_guard.h \
-	%D%/parallel/training_rows.c \
+	%D%/parallel/training_rows.c %D%/parallel/training_rows.h \
 	%D%/parallel/uplinks.c
+
+# Local steps with an outer optimiser.
+libinternal_la_SOURCES += %D%/outer/diloco.c %D%/outer/two_levels.c %D%/outer/two_levels.h
+
+# Newton tracking.
+libinternal_la_SOURCES += \
+	%D%/matrices.c %D%/matrices.h \
+	%D%/newton/common_scale.c %D%/newton/common_scale.h \
+	%D%/newton/newton_tracking.c \
+	%D%/newton/trust_region.c %D%/newton/trust_region.h
 
 # L-BFGS on a spanning tree.
 libinternal_la_SOURCES += \
@@ -58,7 +72,7 @@ libinternal_la_SOURCES += \
 libinternal_la_SOURCES += \
 	%D%/games/cold_vi.c \
 	%D%/games/measured_vi.c %D%/games/measured_vi.h \
-	%D%/games/extragradient.c
+	%D%/games/extragradient.c %D%/games/extragradient_gossip.c
 
 # Loops over whole vectors.
 libkernels_la_SOURCES += %D%/gossip/edge_kernels.c %D%/gossip/edge_kernels.h %D%/gossip/edge_kernels.inc

@@ -1,4 +1,5 @@
 /* The table of methods: the built-in ones, followed by those that the application registers. */
+#include "core/base/catalogue.h"
 #include "core/base/sized.h"
 #include "core/method/method_family.h"
 
@@ -61,10 +62,10 @@ p2pi_method_graph_need(const p2p_method *table)
 }
 
 /* The labels of methods.def. A repository must belong to an author of the paper. */
-#define RUN(repository) ("against the code of its authors, which we have run: github.com/" repository)
-#define READ(repository) ("against the code of its authors, which we have only read: github.com/" repository)
-#define EQUATIONS "against its published equations"
-#define RECONSTRUCTION "as a reconstruction from the abstract"
+#define RUN(repository) ("checked against the code of its authors, which we have run: github.com/" repository)
+#define READ(repository) ("checked against the code of its authors, which we have only read: github.com/" repository)
+#define EQUATIONS "checked against its published equations"
+#define RECONSTRUCTION "a reconstruction from the abstract"
 #define OWN P2P_OWN_DESIGN
 
 const char *

@@ -1,5 +1,5 @@
 /* Solvers with small symmetric matrices. */
-#include "catalogue/methods/matrices.h"
+#include "core/method/matrices.h"
 #include "runner.h"
 
 #include <math.h>

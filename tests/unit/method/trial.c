@@ -1,11 +1,11 @@
 /* Computes the reference solutions of trial.h without any of the methods under test. */
 #include "trial.h"
 
+#include "core/base/dense/dense.h"
 #include "core/search/search.h"
 #include "core/swarm/spec_families.h"
 #include "tables/problems/built_in.h"
 
-#include <lapacke.h>
 #include <math.h>
 #include <p2popt/internal/problem_details.h>
 #include <stdio.h>
@@ -94,7 +94,7 @@ newton_step(trial *t, double *M, int moves)
     static double part[TRIAL_DIM * TRIAL_DIM], factors[TRIAL_DIM * TRIAL_DIM];
     double g[TRIAL_DIM], step[TRIAL_DIM] = { 0 };
     const p2p_view at = { t->optimum, t->d, P2P_F64 };
-    lapack_int pivots[TRIAL_DIM];
+    int pivots[TRIAL_DIM];
 
     memset(M, 0, t->d * t->d * sizeof *M);
     for (size_t i = 0; i < t->n; i++) {
@@ -108,8 +108,7 @@ newton_step(trial *t, double *M, int moves)
     if (!moves)
         return 0;
     memcpy(factors, M, t->d * t->d * sizeof *M);
-    ck_assert_int_eq(LAPACKE_dgesv(LAPACK_ROW_MAJOR, (lapack_int)t->d, 1, factors, (lapack_int)t->d, pivots, step, 1),
-                     0);
+    ck_assert(p2pi_dense_solve(t->d, factors, step, pivots));
     p2p_vec_axpy((p2p_vec){ t->optimum, t->d, P2P_F64 }, 1, (p2p_view){ step, t->d, P2P_F64 });
     return p2p_vec_norm2((p2p_view){ step, t->d, P2P_F64 });
 }

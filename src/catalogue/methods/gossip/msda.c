@@ -10,7 +10,7 @@
  *
  * Source: Scaman, Bach, Bubeck, Lee, Massoulie, ICML 2017, arXiv:1702.08704, Algorithm 2.
  */
-#include "catalogue/methods/gossip/chebyshev.h"
+#include "core/method/gossip/chebyshev.h"
 
 typedef struct {
     p2p_method_options common;

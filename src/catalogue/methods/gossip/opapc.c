@@ -11,7 +11,7 @@
  *
  * Source: Kovalev, Salim, Richtarik, NeurIPS 2020, arXiv:2006.11773.
  */
-#include "catalogue/methods/gossip/chebyshev.h"
+#include "core/method/gossip/chebyshev.h"
 
 typedef struct {
     p2p_method_options common;

@@ -8,7 +8,7 @@
  * ("clips"), and option 2 adds the mean l_i to its diagonal.
  */
 #include "catalogue/methods/newton/hessians.h"
-#include "catalogue/methods/matrices.h"
+#include "core/method/matrices.h"
 #include "core/problem/problems.h"
 
 enum { DIM_MAX = 4096 };

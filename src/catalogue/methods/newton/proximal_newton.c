@@ -12,9 +12,9 @@
  * Sources: Lee, Sun, Saunders, "Proximal Newton-type methods", SIAM J. Optim. 24(3), 2014, arXiv:1206.1623; the
  * damping is that of Levenberg and Marquardt.
  */
-#include "catalogue/methods/matrices.h"
 #include "core/base/dense/dense.h"
 #include "core/method/automatic.h"
+#include "core/method/matrices.h"
 #include "core/problem/entry_prox.h"
 
 #include <float.h>

@@ -9,7 +9,7 @@
  *
  * Source: Kolehmainen et al., arXiv:2506.10911.
  */
-#include "catalogue/methods/outer/two_levels.h"
+#include "core/method/outer/two_levels.h"
 
 typedef struct {
     p2p_method_options common;

@@ -14,7 +14,7 @@
  *
  * Source: Douillard et al., arXiv:2501.18512, Algorithm 2.
  */
-#include "catalogue/methods/outer/two_levels.h"
+#include "core/method/outer/two_levels.h"
 #include "core/method/parallel/compose.h"
 
 enum { PIECES_MAX = 256 };

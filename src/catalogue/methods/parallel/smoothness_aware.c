@@ -14,7 +14,7 @@
  * arXiv:2102.07245.
  */
 #include "catalogue/methods/parallel/smoothness_aware.h"
-#include "catalogue/methods/matrices.h"
+#include "core/method/matrices.h"
 
 #include <stdlib.h>
 

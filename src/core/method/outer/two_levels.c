@@ -2,7 +2,7 @@
  * The two optimisers of DiLoCo and its variants (two_levels.h). The inner one takes tau steps per round on a local
  * model y. The outer one updates x, and treats x - y as its gradient.
  */
-#include "catalogue/methods/outer/two_levels.h"
+#include "core/method/outer/two_levels.h"
 
 #include <math.h>
 #include <string.h>

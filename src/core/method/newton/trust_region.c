@@ -3,8 +3,8 @@
  * be indefinite (trust_region.h). `last` is the previous direction, and `slope` its product with the previous
  * gradient.
  */
-#include "catalogue/methods/newton/trust_region.h"
-#include "catalogue/methods/matrices.h"
+#include "core/method/newton/trust_region.h"
+#include "core/method/matrices.h"
 
 #include <math.h>
 #include <string.h>

@@ -4,7 +4,7 @@
  *
  *     d <- (w - 1) d + w gain (I - W) v,   v <- v - d
  */
-#include "catalogue/methods/gossip/chebyshev.h"
+#include "core/method/gossip/chebyshev.h"
 
 /* The non-zero eigenvalues of I - W lie in [low, high], which I - gain (I - W) maps to [-rho, rho]. */
 p2p_status

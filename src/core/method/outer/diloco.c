@@ -9,7 +9,7 @@
  *
  * Sources: Douillard et al., arXiv:2311.08105 (diloco); Sarfi et al., arXiv:2508.15706 (sparseloco).
  */
-#include "catalogue/methods/outer/two_levels.h"
+#include "core/method/outer/two_levels.h"
 #include "core/method/parallel/compose.h"
 
 typedef struct {

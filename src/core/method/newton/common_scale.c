@@ -2,7 +2,7 @@
  * Agrees by max-consensus on a diagonal scaling of x under which no diagonal entry of any node's Hessian exceeds 1
  * (common_scale.h).
  */
-#include "catalogue/methods/newton/common_scale.h"
+#include "core/method/newton/common_scale.h"
 #include "core/method/method_steps.h"
 
 #include <math.h>

@@ -1,5 +1,5 @@
 /* Solvers for small symmetric matrices, row-major (matrices.h). */
-#include "catalogue/methods/matrices.h"
+#include "core/method/matrices.h"
 
 #include "core/base/numeric/jacobi.h"
 

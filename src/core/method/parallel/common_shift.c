@@ -10,7 +10,7 @@
  * between their mean and H to the mean of the messages. With an all-reduce, no node has all h_i, so the nodes
  * periodically compute this difference by an uncompressed all-reduce and add it to H.
  */
-#include "catalogue/methods/parallel/sources.h"
+#include "core/method/parallel/shifted_steps.h"
 
 #include <math.h>
 

@@ -11,10 +11,10 @@
  *
  * Source: Liu, Zhang, So, Ling, IEEE TSIPN 9, 2023, arXiv:2210.00184. p2popt-methods-gossip(7) describes our additions.
  */
-#include "catalogue/methods/gossip/chebyshev.h"
-#include "catalogue/methods/matrices.h"
-#include "catalogue/methods/newton/common_scale.h"
-#include "catalogue/methods/newton/trust_region.h"
+#include "core/method/gossip/chebyshev.h"
+#include "core/method/matrices.h"
+#include "core/method/newton/common_scale.h"
+#include "core/method/newton/trust_region.h"
 
 /* hops=auto aims to reduce the disagreement between the nodes by this factor. */
 static const double MIXING_TARGET = 0.02;

@@ -13,7 +13,7 @@
  * McMahan et al., AISTATS 2017 (local-sgd); Haddadpour et al., arXiv:2007.01154 (fedcom, fedcomgate); Basu et al.,
  * arXiv:1906.02367 (qsparse-local); Karimireddy et al., arXiv:1910.06378 (scaffold).
  */
-#include "catalogue/methods/parallel/sources.h"
+#include "core/method/parallel/shifted_steps.h"
 
 static p2p_view
 local_point(void *instance, p2p_context *m)
