@@ -1,7 +1,7 @@
 /*
  * A sensor in continuous mode, which keeps printing the current average temperature of all sensors.
  *
- *     p2popt init --nodes 3 --rounds never --output swarm
+ *     p2popt init --nodes 3 --rounds unlimited --output swarm
  *     thermometer swarm/swarm.yaml 0 swarm/node-0.cert_secret /sys/class/thermal/thermal_zone0/temp
  *
  * A sensor that has had no reading for two seconds drops out of the average, but still prints and relays it.

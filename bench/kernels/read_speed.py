@@ -30,7 +30,7 @@ def speed(path, read):
 
 def read_by(program, path):
     # The problem refuses the data after they are read, so the time is that of the reading.
-    result = subprocess.run([program, "solve", "-p", "quadratic", "-d", path], capture_output=True, text=True)
+    result = subprocess.run([program, "reference", "-p", "quadratic", "-d", path], capture_output=True, text=True)
     assert "generates its own data" in result.stderr, result.stderr
 
 

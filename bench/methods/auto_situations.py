@@ -38,8 +38,8 @@ SITUATIONS = [
     ("lasso, 8 nodes", f"{LASSO} --nodes 8", "", "1gbit,200us", CONVEX),
     ("softmax 56, karate", f"{SOFTMAX} 8x7.npy", f"file:{TOPOLOGIES}/karate.edges", "1mbit", SMALL),
     ("softmax 490, 64 nodes", f"{SOFTMAX} 49x10.npy --nodes 64", "", "100mbit", CONVEX),
-    ("mlp, 8 nodes", f"{MLP} shuffled:validation=20% --accuracy 0.9", "", "10mbit", NETWORK),
-    ("mlp, ring, Dirichlet", f"{MLP} dirichlet:alpha=0.3,validation=20% --accuracy 0.93", "ring", "1mbit", NETWORK),
+    ("mlp, 8 nodes", f"{MLP} shuffled:validation=20% --goal accuracy=0.9", "", "10mbit", NETWORK),
+    ("mlp, ring, Dirichlet", f"{MLP} dirichlet:alpha=0.3,validation=20% --goal accuracy=0.93", "ring", "1mbit", NETWORK),
     ("quadratic game, torus", "--problem quadratic-game --nodes 16", "torus", "10mbit", GAME),
     ("bilinear game, 6 nodes", "--problem bilinear-game --nodes 6", "", "64kbit", GAME),
 ]
@@ -63,7 +63,7 @@ def tune(options):
 
 
 def compare(name, options, graph, links, rivals):
-    options += f" --links {links}" + ("" if "--accuracy" in options else " --gap 1e-6")
+    options += f" --links {links}" + ("" if "--goal" in options else " --goal gap=1e-6")
     given = f"{options} --topology {graph}" if graph else options
     seconds, choice = tune(f"{given} --trials 1")
     on_its_graph = f"{options} --topology {graph or choice.split()[-1]} --trials 1 --method"

@@ -26,7 +26,7 @@ seconds() { best seconds "$1" | awk '{ printf "%.3g", $1 }'; }
 
 # compare NAME NETWORKS PROBLEM SETTING
 compare() {
-    case $3 in *--gap* | *--accuracy*) goal= ;; *) goal="--gap 1e-6" ;; esac
+    case $3 in *--goal*) goal= ;; *) goal="--goal gap=1e-6" ;; esac
     for network in $2; do
         # shellcheck disable=SC2254 # The pattern may have wildcards.
         case $1/$network in $pattern) ;; *) continue ;; esac
@@ -44,8 +44,8 @@ compare() {
 all="slow far fast" star="--topology star --method" complete="--topology complete --method"
 cancer="--data sample:breast-cancer --problem logistic:lambda"
 softmax="--problem softmax:lambda=1e-2 --data sample:digits --shard by-label"
-mlp="--problem mlp:hidden=32 --data sample:digits --batch 16 --dtype f32 --accuracy 0.95 --shard"
-average="--nodes 16 --gap 1e-8 --problem consensus:dim"
+mlp="--problem mlp:hidden=32 --data sample:digits --batch 16 --dtype f32 --goal accuracy=0.95 --shard"
+average="--nodes 16 --goal gap=1e-8 --problem consensus:dim"
 
 printf '%-4s %-24s %9s %9s  %s\n' "" situation manual tune "result of tune"
 compare convex-small "$all line" "$cancer=1e-3,weights=samples --shard by-label" "$complete newton-bag:p=1"
@@ -63,8 +63,8 @@ compare average-long slow "$average=1000 --topology exponential" "--method choco
 for game in quadratic-game bilinear-game lagrangian matrix-game; do
     compare game-${game%-game} far "--problem $game" "$complete cold-vi:step=auto*1.5 --compressor qinf:bits=4"
 done
-compare byzantine "$all" "$cancer=1e-2 --shard shuffled --byzantine alie@3 --gap 1e-3" "$complete robust-gossip"
-compare straggler straggler "--problem logistic:lambda=1e-2 --data sample:spam --gap 1e-4" \
+compare byzantine "$all" "$cancer=1e-2 --shard shuffled --attack alie@3 --goal gap=1e-3" "$complete robust-gossip"
+compare straggler straggler "--problem logistic:lambda=1e-2 --data sample:spam --goal gap=1e-4" \
     "$star compose:estimator=shift,part=4,optimiser=nesterov,beta=0.5,step=auto*2"
 compare faults faults "$cancer=1e-2 --shard by-label" "$complete nesterov:beta=0.9,step=auto*10"
 exit $status

@@ -109,7 +109,7 @@ class Run:
 
 
 DENSE = replace(PROBLEMS["dense"], rows=20_000)
-ATTACKED = "--transport sim --nodes 7 --shard shuffled --byzantine sign-flip@6 --max-byzantine 1"
+ATTACKED = "--transport sim --nodes 7 --shard shuffled --attack sign-flip@6 --max-byzantine 1"
 RUNS = {
     "dense": Run(fit(DENSE, "--nodes 4")),
     "sparse": Run(fit(replace(PROBLEMS["text"], rows=5000, features=20_000), "--nodes 4")),

@@ -123,7 +123,7 @@ class Split:
         options += ["-o", folder / "out", "--force", "--rounds", 1000 if self.model != "mlp" else 300]
         options += ["--tolerance", 0]
         options += ["--batch", 16] * (self.model == "mlp")
-        return options + ["--byzantine", f"{self.attack}@{','.join(map(str, self.bad))}"] * bool(self.attack)
+        return options + ["--attack", f"{self.attack}@{','.join(map(str, self.bad))}"] * bool(self.attack)
 
     def row_losses(self, u, y):
         """Return the losses of the scores, and their derivatives."""

@@ -183,7 +183,7 @@ def run_default(table, graph, options, attack=None):
     command = f"./p2popt run --transport sim --nodes {int(table.site[-1]) + 1} --topology {graph} --shard column:site"
     command += f" --data csv:label=y,scale=none:{table.path} --problem logistic:lambda={LAMBDA} {options}"
     command += f" --optimum none --json --quiet --force --output {output}"
-    command += f" --byzantine {attack}@{attacker}" if attack else ""
+    command += f" --attack {attack}@{attacker}" if attack else ""
     done = subprocess.run(command.split(), capture_output=True, text=True)
     result, w = json.loads(done.stdout), np.load(output / "solution.npy").ravel()
     error = max(table.gap(w, attacker), 0) / table.gap(0 * w, attacker)

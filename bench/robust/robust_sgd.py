@@ -98,7 +98,7 @@ def columns():
         robust = ["--max-byzantine=1", f"--topology={graph}"]
         yield f"{graph}, none", sites, robust
         for name, attack in ATTACKS.items():
-            yield f"{graph}, {name}", sites, [*robust, f"--byzantine={attack}@3"]
+            yield f"{graph}, {name}", sites, [*robust, f"--attack={attack}@3"]
 
 
 def format_cell(runs):

@@ -78,7 +78,7 @@ def samples(rows, seeds, limit):
         for shard in ("shuffled", "by-label"):
             f = attackers.count(",") + 1
             common = ["--nodes", 9, "--data", f"sample:{name}", "--problem", problem, *limit]
-            attack = ["--max-byzantine", f, "--byzantine", f"worst@{attackers}"]
+            attack = ["--max-byzantine", f, "--attack", f"worst@{attackers}"]
             variants = attack[:2], attack, attack + ["--chunk-size", "1GB"]
             columns = [[run(*common, *more, *seed_options(shard, seed)) for seed in seeds] for more in variants]
             label = f"{name}, {shard}, {problem.split(':')[1]}, f={f}"
@@ -111,7 +111,7 @@ def settings_of(problem, args):
 
 
 def attack_options(name, attackers):
-    return ["--byzantine", f"{name}@{','.join(map(str, attackers))}"] if attackers else []
+    return ["--attack", f"{name}@{','.join(map(str, attackers))}"] if attackers else []
 
 
 def run_built_in(problem, seed, folder, attack, settings, anchors=False):
@@ -308,7 +308,7 @@ def run_program(seed, args, has_bounds):
             print(error, file=sys.stderr)
             return None
 
-    settings = settings_of(table, args) | {"rows": ",".join(map(str, table.sizes))}
+    settings = settings_of(table, args) | {"site-rows": ",".join(map(str, table.sizes))}
     try:
         results = p2popt.simulate(len(table.sizes), **settings).run(node)
     except p2popt.Error as error:  # the graph may be refused

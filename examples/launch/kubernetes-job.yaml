@@ -32,7 +32,7 @@ spec:
           image: registry.example.org/p2popt # built from the Containerfile
           workingDir: /data
           command: [p2popt, node, "site-{rank}.csv", --label, outcome, --output, model, --allow-disclosure]
-          args: [--checkpoint, checkpoints, --resume-if-any, --connect-timeout, 10min]
+          args: [--checkpoint, checkpoints, --resume=auto, --connect-timeout, 10min]
           env:
             - name: P2POPT_MEET
               value: train-0.p2popt:5600

@@ -5,4 +5,4 @@
 #SBATCH --requeue
 #SBATCH --open-mode=append
 srun --mpi=pmix p2popt node 'site-{rank}.csv' --label outcome --output model \
-    --allow-disclosure --checkpoint checkpoints --resume-if-any "$@"
+    --allow-disclosure --checkpoint checkpoints --resume=auto "$@"

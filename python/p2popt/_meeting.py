@@ -37,7 +37,7 @@ def _ask_to_agree(settings: dict[str, str]) -> bool:
     shown = (f"{key}={value}" for key, value in settings.items() if key not in ("code", "keys"))
     _say("non-default settings: " + ", ".join(shown))
     _say("other sites receive the models or updates of your application, which can reveal its training data")
-    if "seats" in settings:
+    if "max_nodes" in settings:
         _say("dynamic membership is enabled: node 0 holds the admitting key and can add members later without asking")
     return _confirm(f"Take part? Each other operator must see the swarm code {settings['code']}.")
 

@@ -11,7 +11,7 @@ from .solving import byzantine_flags, objective_of, optimum_of, start_model
 from .swarm import Swarm
 
 CONTROL = "no communication"
-PROBLEM_KEYS = "problem", "shard", "rows", "batch", "batch_shuffle", "dtype", "start"
+PROBLEM_KEYS = "problem", "shard", "site_rows", "batch", "batch_shuffle", "dtype", "start"
 _LOCAL_STEPS_MAX = 1_000_000
 _logger = logging.getLogger("p2popt")
 

@@ -60,7 +60,7 @@ class Averager:
     the interrupted call or close the averager.
 
     Args:
-        swarm: the configuration, with this node's rank or key. Its settings `compressor` and `layer` apply.
+        swarm: the configuration, with this node's rank or key. Its settings `compressor` and `layer-compressors` apply.
         layers: name and shape of each layer, in model order. `put` and `get` take an index into this order.
         dtype: type of the gradients, float32 or float64.
         exact: names of the layers to send uncompressed.

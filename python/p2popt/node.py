@@ -235,7 +235,7 @@ class Node:
         kept: application data that travel with the model, such as frozen weights. The limit is 64 KiB plus four times
             the size of x, and at most 1 GiB.
         state: a checkpoint from `state()` to resume from.
-        state_folder: an existing folder in which continuous mode (rounds="never") keeps its latest converged model;
+        state_folder: an existing folder in which continuous mode (rounds="unlimited") keeps its latest converged model;
             see p2popt-membership(7).
 
     Raises:
@@ -495,7 +495,7 @@ class Node:
     ) -> None:
         """Invite one new member into the running swarm: print a ticket and wait until its holder has joined.
 
-        Call this on node 0 of a swarm with the setting `seats`; see p2popt-membership(7). Another thread may call it
+        Call this on node 0 of a swarm with the setting `max-nodes`; see p2popt-membership(7). Another thread may call it
         while the loop continues. The arguments are as for `Swarm.invite`, and the rendezvous uses this node's port
         plus 100 by default.
 

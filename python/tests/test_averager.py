@@ -122,7 +122,7 @@ def test_exact_unused_and_overflowing_layers():
             averager.leave(refuse, refuse)
         return means
 
-    for means in p2popt.simulate(4, layer="by*=identity").run(node):
+    for means in p2popt.simulate(4, layer_compressors="by*=identity").run(node):
         np.testing.assert_allclose(means, [values, values, values / 4, [7] * 50, [np.nan] * 50], rtol=1e-6)
 
 

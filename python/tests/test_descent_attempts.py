@@ -320,7 +320,7 @@ def serve(best_at, last_round):
                     node.stop()
         return node.verdict, x, max(rounds) + 1 - len(rounds)
 
-    return simulate(rounds="never").run(work)[0]
+    return simulate(rounds="unlimited").run(work)[0]
 
 
 def test_attempts_follow_a_change_in_continuous_mode():

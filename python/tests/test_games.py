@@ -83,7 +83,7 @@ def test_a_service_keeps_its_digits_and_follows_a_change():
                     node.stop()
         return x
 
-    assert_allclose(p2popt.simulate(2, rounds="never").run(work)[0], [50, 50.5], rtol=1e-4)
+    assert_allclose(p2popt.simulate(2, rounds="unlimited").run(work)[0], [50, 50.5], rtol=1e-4)
 
 
 def test_floats_are_enough():

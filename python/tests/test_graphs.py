@@ -112,7 +112,7 @@ def test_a_schedule_gives_exact_regressions(topology):
 
 @pytest.mark.parametrize("batch", [0, 4])
 def test_an_undefended_attack_runs_on_a_schedule(batch):
-    x = run("one-peer", f"--transport sim -d sample:heart -r 100 --tolerance 0 --batch {batch} --byzantine alie@1")
+    x = run("one-peer", f"--transport sim -d sample:heart -r 100 --tolerance 0 --batch {batch} --attack alie@1")
     assert np.linalg.norm(x) < 10
 
 

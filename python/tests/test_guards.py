@@ -84,7 +84,7 @@ def test_a_service_without_a_solution_does_not_overflow():
             node.stop()
         return 1
 
-    assert run(operator, np.zeros(1, np.float32), {"rounds": "never"}, game=True)[0] < -1e19
+    assert run(operator, np.zeros(1, np.float32), {"rounds": "unlimited"}, game=True)[0] < -1e19
 
 
 def test_a_narrow_interval_does_not_spoil_the_sketch():

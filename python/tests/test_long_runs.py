@@ -84,7 +84,7 @@ def test_the_penalty_adapts_late_in_a_continuous_run():
         with contextlib.suppress(Crash, p2popt.Error):
             LocalProblem(1, solve, share=[4]).run(swarm)
 
-    with p2popt.simulate(3, latency="10ms", rounds="never") as sim:
+    with p2popt.simulate(3, latency="10ms", rounds="unlimited") as sim:
         sim.run(consumer)
     assert np.allclose(plans, [1, 3, 8], atol=1e-4)
 
@@ -163,7 +163,7 @@ def watch_sensors(reading, seconds, nodes=8, **problem):
                     history.append((sim.seconds, node.round, iterate[0]))
         return np.array(history).T
 
-    with p2popt.simulate(nodes, topology="ring", rounds="never", latency="10ms") as sim:
+    with p2popt.simulate(nodes, topology="ring", rounds="unlimited", latency="10ms") as sim:
         return sim.run(sensor)[0]
 
 
@@ -345,7 +345,7 @@ def test_a_sensor_network_keeps_working():
             except Crash:
                 sim.sleep(10 ** rng.uniform(-3, 1))
 
-    with p2popt.simulate(nodes, topology="ring", latency="10ms", rounds="never") as sim:
+    with p2popt.simulate(nodes, topology="ring", latency="10ms", rounds="unlimited") as sim:
         sim.run(sensor)
     first, *_, last = np.array_split(rounds, max(round(HOURS / 24), 2))
     print(f"largest error: {errors.max():.1e}; rounds: {first.mean():.0f}, {last.mean():.0f}")

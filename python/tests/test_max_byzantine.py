@@ -29,13 +29,13 @@ def play(player, nodes=5, **settings):
 
 @pytest.mark.parametrize("settings", [{}, {"method": "seg-ra"}, {"compressor": "sign"}])
 def test_a_game_in_which_a_node_owns_its_entries_is_refused(settings):
-    with pytest.raises(p2popt.NotSupported, match="only 1 of 5 operators has entry .*`own-entries` to allow"):
+    with pytest.raises(p2popt.NotSupported, match="only 1 of 5 operators has entry .*`allow-unprotected-variables` to yes"):
         play(firm, **settings)
 
 
 def test_the_user_may_override_the_refusal():
     """Four firms find their best responses. The robust aggregator then ignores the fifth, whatever its output."""
-    q = play(firm, own_entries="allow", rounds=600)
+    q = play(firm, allow_unprotected_variables="yes", rounds=600)
     assert abs(COSTS - 100 + q.sum() + q)[:4].max() < 0.1
 
 

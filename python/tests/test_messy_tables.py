@@ -1,4 +1,4 @@
-"""`p2popt solve FILE --label` on tables with gaps, and on tables whose coefficients do not exist or are not unique."""
+"""`p2popt reference FILE --label` on tables with gaps, and on tables whose coefficients do not exist or are not unique."""
 
 import csv
 import json

@@ -71,7 +71,7 @@ def loop(swarm, rank, rounds=np.inf, **keywords):
     return x, None
 
 
-@pytest.mark.parametrize("settings, game", [({}, True), ({"rounds": "never"}, False), ({"method": "cold"}, False)])
+@pytest.mark.parametrize("settings, game", [({}, True), ({"rounds": "unlimited"}, False), ({"method": "cold"}, False)])
 def test_the_advice_works_as_printed(settings, game):
     def application(swarm, rank):
         return loop(swarm, rank, 100, game=game)[0]

@@ -1,6 +1,6 @@
 """Dynamic membership and continuous mode.
 
-A "seat" is a rank that a new member can take in a running swarm. A "service" is a run with rounds="never".
+A "seat" is a rank that a new member can take in a running swarm. A "service" is a run with rounds="unlimited".
 """
 
 import concurrent.futures
@@ -58,10 +58,10 @@ def test_an_application_fills_and_empties_a_seat():
     here = dict(host="127.0.0.1", approve=True, send=tickets.put)
     with concurrent.futures.ThreadPoolExecutor(5) as pool:
         try:
-            inviter = pool.submit(p2popt.Swarm.invite, 2, seats=4, rounds="never", round_timeout="1s", **here)
+            inviter = pool.submit(p2popt.Swarm.invite, 2, max_nodes=4, rounds="unlimited", round_timeout="1s", **here)
             guest = p2popt.Swarm.join(ticket(), agree=lambda settings: seen.append(settings) or True)
             members += Member(pool, inviter.result(), 0), Member(pool, guest, 6)
-            assert seen[0]["seats"] == "4"
+            assert seen[0]["max-nodes"] == "4"
             await_value(members, 3)
             with pytest.raises(p2popt.Refused, match="cannot admit"):
                 members[1].node.remove(0)
@@ -113,7 +113,7 @@ def test_a_new_member_gets_the_sketch():
     with concurrent.futures.ThreadPoolExecutor(5) as pool:
         loops = []
         try:
-            inviter = pool.submit(p2popt.Swarm.invite, 2, seats=3, rounds="never", **here)
+            inviter = pool.submit(p2popt.Swarm.invite, 2, max_nodes=3, rounds="unlimited", **here)
             guest = p2popt.Swarm.join(tickets.get(timeout=PATIENCE), agree=True)
             loops += start(inviter.result(), 1), start(guest, 3)
             await_mean(2, 2)
@@ -130,7 +130,7 @@ def test_a_new_member_gets_the_sketch():
                 node.close()
 
 
-@pytest.mark.parametrize("rounds", [4000000000, "never"])
+@pytest.mark.parametrize("rounds", [4000000000, "unlimited"])
 def test_a_dead_sensor_leaves_the_average(rounds):
     def sensor(swarm, rank):
         x, g = np.zeros(1), np.zeros(1)
@@ -156,7 +156,7 @@ def test_a_service_follows_an_objective_that_changes_in_each_round():
                 g[:] = x - (rank + node.round / 100)
             return float(x[0]), node.verdict.measure
 
-    with p2popt.simulate(4, rounds="never", compute="1s") as sim:
+    with p2popt.simulate(4, rounds="unlimited", compute="1s") as sim:
         assert sim.run(sensor)[0] == (pytest.approx(6.5, abs=0.05), None)
 
 
@@ -177,7 +177,7 @@ def test_a_service_starts_again_from_its_state_folder(tmp_path):
         return points[0], points[-1]
 
     for present, first, last in (4, 0, 3), (2, 3, 1), (4, 3, 3):
-        with p2popt.simulate(4, rounds="never", topology="complete", compute="1s") as sim:
+        with p2popt.simulate(4, rounds="unlimited", topology="complete", compute="1s") as sim:
             assert sim.run(lambda swarm, rank: site(swarm, rank, present))[0] == pytest.approx(
                 (first, last), abs=1e-5
             )
@@ -194,7 +194,7 @@ def test_a_service_returns_to_its_first_point_after_a_divergence():
                 g[:] = x - (1e100 if spoils and last > 100 else rank)
             return float(x[0])
 
-    with p2popt.simulate(2, rounds="never", compute="1s") as sim:
+    with p2popt.simulate(2, rounds="unlimited", compute="1s") as sim:
         assert sim.run(site) == [7, 7]
 
 
@@ -216,5 +216,5 @@ def test_a_drifting_service_takes_only_one_stall_for_the_effect_of_a_divergence(
             node.stop()
         return restarts
 
-    with p2popt.simulate(2, rounds="never", compute="1s") as sim:
+    with p2popt.simulate(2, rounds="unlimited", compute="1s") as sim:
         assert sim.run(site) == [2, 2]

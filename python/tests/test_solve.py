@@ -189,7 +189,7 @@ def test_ctrl_c_ends_an_endless_run(monkeypatch):
 
 def test_max_byzantine_minimises_the_objective_of_the_limited_weights():
     """The claimed row counts are capped at 480, so that no site has more than a third of the total weight."""
-    result = p2popt.solve(X[:100], Y[:100], RIDGE, nodes=5, max_byzantine=1, rows="2000,600,300,120,60")
+    result = p2popt.solve(X[:100], Y[:100], RIDGE, nodes=5, max_byzantine=1, site_rows="2000,600,300,120,60")
     weights = np.repeat(np.array([480, 480, 300, 120, 60]) / 1440, 20) / 20
     rows, labels = X[:100], Y[:100]
     best = np.linalg.solve(rows.T * weights @ rows + 0.1 * np.eye(6), rows.T * weights @ labels)

@@ -206,7 +206,7 @@ def test_numeric_classes_are_categories(name, is_identifier):
 def test_a_warm_start_at_an_exact_fit_succeeds():
     write(4 + X @ [3, -1, 2])
     assert tool("run t.csv --label y --transport sim --nodes 2 --output first").returncode == 0
-    assert tool(f"{RUN} --nodes 2 --start first/model.json --method choco --rounds 50").returncode == 0
+    assert tool(f"{RUN} --nodes 2 --warm-start first/model.json --method choco --rounds 50").returncode == 0
 
 
 def test_the_loss_includes_the_penalty_of_the_method():
@@ -214,7 +214,7 @@ def test_the_loss_includes_the_penalty_of_the_method():
     diverging = f"{RUN} --nodes 2 --method nids:step=2.2,prox=l1:lambda=0.001 --rounds 15"
     assert "no better" in tool(diverging).stdout and tool(f"{diverging} --tolerance 0").returncode == 0
     assert tool("run t.csv --label y --transport sim --output first").returncode == 0
-    assert "not checked" in tool(f"{RUN} --start first/model.json --method nids:prox=l1:lambda=5 --rounds 50").stdout
+    assert "not checked" in tool(f"{RUN} --warm-start first/model.json --method nids:prox=l1:lambda=5 --rounds 50").stdout
 
 
 @pytest.mark.parametrize("offset", [300, 1e3, 3e3, 1e4, 3e4])

@@ -158,7 +158,7 @@ def test_the_button_stops_a_run_and_the_numbers_are_those_of_its_file(start, pag
 
 
 def test_the_page_names_the_attack_and_has_the_shares_of_the_model(start, page):
-    rule = "--topology complete --method robust-gossip --aggregator nnm|trimmed-mean --byzantine sign-flip:scale=5@3"
+    rule = "--topology complete --method robust-gossip --aggregator nnm|trimmed-mean --attack sign-flip:scale=5@3"
     finish(start, page, f"--nodes 6 --rounds 40 --tolerance 0 --transport sim {rule} {HEART}")
     assert {"nnm|trimmed-mean", "sign-flip:scale=5@3"} <= set(page.texts("#settings dd"))
     assert len(page.texts(".node.attacker")) == 1

@@ -22,7 +22,7 @@ p2popt run --compressor qinf:bi;qinf:bits=
 p2popt run --method cold:step=1,goss;cold:step=1,gossip=
 p2popt run --problem logistic:weights=sa;logistic:weights=samples
 p2popt run --topology=ri;--topology=ring
-p2popt run --byzantine sign-;sign-flip
+p2popt run --attack sign-;sign-flip
 p2popt run --dtype f3;f32
 p2popt run --data pat;patients.csv
 p2popt run --data=pat;--data=patients.csv

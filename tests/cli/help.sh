@@ -57,7 +57,7 @@ prepare() {
         nodes=$!
         ;;
     plot) for run in first second; do p2popt run -n 2 -d sample:heart --transport sim -r 20 --tolerance 0 -o $run; done ;;
-    predict) p2popt solve --problem logistic --data sample:heart --output model.json ;;
+    predict) p2popt reference --problem logistic --data sample:heart --output model.json ;;
     plan) seq -f 'layer%g 1000 0.0002' 4 >layers.txt ;;
     gof)
         awk 'BEGIN { for (i = 0; i < 8; i++) print 1 / 8 }' >even.tsv

@@ -40,13 +40,13 @@ script() { plot run -o b.svg && mv b.svg first.svg && gnuplot script && cmp firs
 check "the script draws the same picture" script
 commands() {
     text="a_b'; system('touch broken') # \`touch broken\` @x <b>"
-    plot run --title "$text" --label "$text" -o '|touch broken #.svg' && gnuplot script && ! test -e broken &&
+    plot run --title "$text" --legend "$text" -o '|touch broken #.svg' && gnuplot script && ! test -e broken &&
         said '|touch broken #.svg' "a_b'; system" '&lt;b>'
 }
 check "labels and names run no command" commands
 apostrophes() {
     for text in "'90s cohort" "''" "a\\" "\"'\\n"; do
-        plot run --title "$text" --label "$text" -o "'a.svg" && said "'a.svg" ">$text<" && gnuplot script || return 1
+        plot run --title "$text" --legend "$text" -o "'a.svg" && said "'a.svg" ">$text<" && gnuplot script || return 1
     done
 }
 check "a text may begin with an apostrophe" apostrophes
@@ -91,7 +91,7 @@ of_compressors() {
     plot - <compared 2>err && said err '"identity": the logarithmic axis omits 1 of 1' || return 1
     is "$(titles)" "topk topk+qinf" curves || return 1
     is "$(series 0 | wc -l)" 2 points || return 1
-    plot compared --log none && is "$(series 1)" "64.008 0 0 0" "identity: 1000 doubles and one byte"
+    plot compared --log-axes none && is "$(series 1)" "64.008 0 0 0" "identity: 1000 doubles and one byte"
 }
 check "compressors form a curve for each family" of_compressors
 
@@ -101,6 +101,6 @@ check "a missing quantity" refuses '--y bound: "run" has no such values: expecte
 check "a simulation without time" refuses "all times are 0" run --x seconds
 check "runs together with compressors" refuses "no common quantity" run compared
 check "an unknown format" refuses "a.jpg: expected a name that ends with" run -o a.jpg
-check "too many labels" refuses "found 2 labels: expected 1" run --label a --label b
+check "too many labels" refuses "found 2 labels: expected 1" run --legend a --legend b
 check "an option of pictures with --web" refuses "--output applies only to an image" --web run
 plan

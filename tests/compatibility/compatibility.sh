@@ -33,7 +33,7 @@ record() {
     record_swarm gossip $common --nodes 3 --topology path --method cold --compressor qinf:bits=4 || return 1
     record_swarm hub $common --nodes 2 --topology star --method ef21 --compressor topk:k=2 --batch 4 --seed 7 || return 1
     cp "$work/sites/node-0.cert" "$work/sites/node-0.cert_secret" . || return 1
-    "$P2POPT" solve table.csv --label ill --output "$work/fit" >/dev/null && cp "$work/fit/model.json" . || return 1
+    "$P2POPT" reference table.csv --label ill --output "$work/fit" >/dev/null && cp "$work/fit/model.json" . || return 1
     "$P2POPT" predict --model model.json table.csv --output predictions.csv
 }
 
@@ -84,6 +84,7 @@ version=$("$P2POPT" --version | cut -d ' ' -f 2)
 for folder in "$releases"/*; do
     release=${folder##*/}
     cp -R "$folder" "$work" && cd "$work/$release" && chmod -R u+w,go= . || exit 99
+    "$PYTHON" "$SRCDIR/tools/upgrade-0.10" ./*.yaml || exit 99
     for swarm_file in *.yaml; do
         name=${swarm_file%.yaml}
         if [ "${release%.*}" != "${version%.*}" ]; then

@@ -1,6 +1,6 @@
 #!/bin/sh
 # The results of federated regression, which 0.9.0 was the last release to have. It wrote the files in studies/, with
-# `solve --study study.yaml` on the three centres of tests/swarm/fits/trial.csv, and `predict` on its first three rows.
+# `reference --study study.yaml` on the three centres of tests/swarm/fits/trial.csv, and `predict` on its first three rows.
 . "$SRCDIR/tests/lib/swarm_lib.sh"
 studies=$SRCDIR/tests/compatibility/studies
 last="0.9.0 was the last release with federated regression"
@@ -28,7 +28,7 @@ refuses() {
 for model in cox interaction logarithm; do
     check "predict refuses $model.json" refuses predict --model "$studies/$model.json" new.csv
 done
-check "a run does not start from such a model" refuses run --transport sim --nodes 2 --start "$studies/logarithm.json" \
+check "a run does not start from such a model" refuses run --transport sim --nodes 2 --warm-start "$studies/logarithm.json" \
     --data sample:heart --problem least-squares
 
 results() {
@@ -42,8 +42,8 @@ replaces() {
     "$P2POPT" "$@" --output old --force >out 2>err && said err old/study.json "$last" || return 1
     ! grep -r p_value old
 }
-check "solve replaces a study's model only with --force, and points out its other files" replaces \
-    solve csv:use=dose:trial.csv --label ill
+check "reference replaces a study's model only with --force, and points out its other files" replaces \
+    reference csv:use=dose:trial.csv --label ill
 check "and so does a run whose model has no coefficient table" replaces \
     run csv:use=dose:trial.csv --label ill --problem svm --transport sim
 moves() {

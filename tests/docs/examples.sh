@@ -157,7 +157,7 @@ averages_follow_the_sensors() {
     shows 0 26.00 # (30 + 20 + 28) / 3
 }
 thermometers() {
-    local_swarm sensors --nodes 3 --rounds never || return
+    local_swarm sensors --nodes 3 --rounds unlimited || return
     thermometer 0 18
     first=$!
     thermometer 1 20
@@ -183,7 +183,7 @@ averages_follow_the_input() {
     wait_for 60 listens 1 4.000 # (1 + 7) / 2
 }
 listeners() {
-    local_swarm listeners --nodes 2 --rounds never && mkfifo input-0 input-1 || return
+    local_swarm listeners --nodes 2 --rounds unlimited && mkfifo input-0 input-1 || return
     for rank in 0 1; do
         "$BUILDDIR/listen" listeners/swarm.yaml listeners/node-$rank.cert_secret <input-$rank >heard-$rank &
         started="$started $!"

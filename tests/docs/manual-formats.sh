@@ -58,7 +58,6 @@ check "the index begins with the tutorial" mandoc begins_with_tutorial
 check "each experiment of the tutorial has its figure" mandoc each_idea_has_a_figure
 check "each function has its page, and the index leads to it" mandoc has_all_functions
 check "a long page has a table of contents" mandoc grep -F '<dd><a href="#qinf">' manual/p2popt-compressors.7.html
-check "a former name leads to its subject" mandoc grep -F 'url=p2popt-deploy.7.html' manual/p2popt-launch.7.html
 check "all links have a target" mandoc links_have_targets
 check "the PDF has the text of all pages" pdftotext pdf_is_complete
 check "a name finds its entry first" chromium finds_first cold p2popt-methods-gossip.7.html#cold

@@ -22,7 +22,7 @@ p2popt run --nodes 8 --problem matrix-game --transport sim --second-order no >wi
 END
 echo "sh examples/plants/three-sites.sh >again 2>&1" >>script
 echo "(mkdir alone && cp examples/plants/ulm/machines.csv alone && cd alone &&
-    $(sed -n 's/^\.Ql \(p2popt solve .*\)/\1/p' "$guide") >output)" >>script
+    $(sed -n 's/^\.Ql \(p2popt reference .*\)/\1/p' "$guide") >output)" >>script
 check "the examples run" runs
 check "the plants meet by invitation" grep -E '^Status +converged' home/invited
 check "they can do so a second time" grep -E '^Status +converged' home/again

@@ -37,8 +37,8 @@ try_signed_cards(const uint8_t *bytes, size_t len)
 {
     p2p_swarm *swarm;
 
-    if (p2p_swarm_new(&swarm) != P2P_OK || p2p_swarm_set(swarm, "seats", "4") != P2P_OK ||
-        p2p_swarm_set(swarm, "admitter", "KM=T)%8&IY==Y]:J<%t$kt8XVdUeyP{+)kdos()< 82db68ac9bcf3634ba0a76d2") !=
+    if (p2p_swarm_new(&swarm) != P2P_OK || p2p_swarm_set(swarm, "max-nodes", "4") != P2P_OK ||
+        p2p_swarm_set(swarm, "admission-key", "KM=T)%8&IY==Y]:J<%t$kt8XVdUeyP{+)kdos()< 82db68ac9bcf3634ba0a76d2") !=
             P2P_OK)
         abort();
     p2pi_seats_take(swarm, (p2pi_span){ (const char *)bytes, len });

@@ -112,7 +112,7 @@ author_as_member() {
 }
 check "a configuration that lists nodes is not launched" author_as_member
 
-saved="site-{rank}.csv --label outcome $crawl --checkpoint saved --resume-if-any --output model"
+saved="site-{rank}.csv --label outcome $crawl --checkpoint saved --resume=auto --output model"
 # resumes ROUND: the ranks resume from this round, and 30 rounds later have the result of an uninterrupted run.
 resumes() {
     start_three_ranks $saved --rounds $(($1 + 30)) --tolerance 0

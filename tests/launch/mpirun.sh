@@ -20,7 +20,7 @@ check "three ranks find the optimum of their tables, without a file" own_tables
 common_table() {
     enter common && mv site-0.csv all.csv && ranks 5 p2popt node all.csv --label outcome &&
         said log "splitting the rows of all.csv among 5 ranks" &&
-        p2popt solve all.csv --label outcome --output central.json || return 1
+        p2popt reference all.csv --label outcome --output central.json || return 1
     echo $(json intercept <all-model/model.json) $(json intercept <central.json) |
         awk '{ print; exit NF != 2 || ($1 - $2) ^ 2 > 1e-12 }'
 }

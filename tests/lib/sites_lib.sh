@@ -23,7 +23,7 @@ site() {
     shift
     : >"$rank.log"
     P2POPT_PROGRESS=0 "$@" "$P2POPT" node --swarm swarm.yaml --rank "$rank" --key "node-$rank.cert" --control "control-$rank" \
-        --checkpoint "saved-$rank" --checkpoint-every 100 --resume-if-any --output results ${listen:+--listen "$listen"} \
+        --checkpoint "saved-$rank" --checkpoint-every 100 --resume=auto --output results ${listen:+--listen "$listen"} \
         --allow-missing >"$rank.out" 2>"$rank.log" &
     track "$rank"
     sites="$sites $!"

@@ -57,7 +57,6 @@ check "their references lead to pages" links_exist
 shows() { # PAGE TEXT...
     MANWIDTH=400 man -M "$man3/.." "$1" | col -bx >page && shift && said page "$@"
 }
-needs man "a former name leads to its subject" shows p2popt-launch p2popt-deploy
 needs man "man p2p_node_new has the prototype, the comment and the errors" shows p2p_node_new \
     'p2p_node_new(p2p_node **out, const p2p_node_config *config);' 'calls no callback' 'P2P_EIO (data, address in use)'
 needs man "the page of a struct explains its members" shows p2p_node_config 'uint32_t report_every' 'rounds between reports'

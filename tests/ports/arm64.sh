@@ -48,7 +48,7 @@ is_near_optimum() {
 mixed_swarm() {
     problem="--problem $1 --data sample:heart --nodes 4"
     shift
-    rm -rf swarm && "$P2POPT" solve $problem --output optimum.npy --force &&
+    rm -rf swarm && "$P2POPT" reference $problem --output optimum.npy --force &&
         "$P2POPT" init $problem --output swarm --round-timeout 120 --connect-timeout 120 "$@" &&
         run_swarm mixed "$P2POPT" ./arm64-tool "$P2POPT" ./arm64-tool || return 1
     for rank in 0 1 2 3; do

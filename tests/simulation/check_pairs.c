@@ -354,7 +354,7 @@ run(void)
         { ROBUST, "max-byzantine", "1" },
         { SKIPS, "batch", "4" },
         { SKIPS, "rounds", "200" },
-        { CONTINUOUS, "rounds", "never" },
+        { CONTINUOUS, "rounds", "unlimited" },
     };
 
     trial.random = p2p_random_open(trial.seed, 0, 0, P2P_STREAM_CHANNEL);

@@ -30,7 +30,7 @@
 enum { SITE_0 = 1, SITE_1 = 2, SITE_2 = 4, SITE_3 = 8 }; /* bit masks for sets of ranks */
 enum { ALL = (1 << SEATS) - 1, SOON = 120 /* seconds, well below the grace period for an absent site */ };
 
-static const char *const with_seats[] = { "seats", "5", NULL };
+static const char *const with_seats[] = { "max-nodes", "5", NULL };
 static service sites;
 
 int __wrap_fsync(int fd);
@@ -186,7 +186,7 @@ model_age(size_t rank)
  */
 START_TEST(only_a_majority_replaces_the_model)
 {
-    found(4, (const char *const[]){ "seats", "5", "return-timeout", "5", "connect-timeout", "30", NULL });
+    found(4, (const char *const[]){ "max-nodes", "5", "return-timeout", "5", "connect-timeout", "30", NULL });
     const size_t models = sites.sites[1].models;
 
     ck_ok(service_kill(&sites, ALL, 0));
@@ -500,7 +500,9 @@ END_TEST
 /* A cell of 1000 raises the curvature sharply. Only the first configuration measures its step size and can adapt. */
 START_TEST(a_table_that_is_too_steep_is_refused_before_the_node_leaves)
 {
-    static const char *const keys[][5] = { { "seats", "5" }, { "method", "gt" }, { "seats", "5", "batch", "2" } };
+    static const char *const keys[][5] = { { "max-nodes", "5" },
+                                           { "method", "gt" },
+                                           { "max-nodes", "5", "batch", "2" } };
 
     prepare(3, keys[_i]);
     ck_ok(service_start(&sites, ALL));
@@ -521,7 +523,7 @@ END_TEST
 START_TEST(the_service_recovers_from_a_huge_cell)
 {
     static const double cells[] = { 1e16, 9.96921e36, 1e150 };
-    static const char *const with_step[] = { "seats", "5", "method", "cold:step=0.1", NULL };
+    static const char *const with_step[] = { "max-nodes", "5", "method", "cold:step=0.1", NULL };
     const size_t culprit = _i % 3 == 0 ? 0 : 2;
 
     prepare(3, _i < 9 ? with_seats : with_step);
@@ -727,7 +729,7 @@ named_by(size_t observer)
 /* In a run with a round limit, seat 2 gets a new member, and then a founder and a later member change their data. */
 START_TEST(only_the_first_member_of_a_seat_is_named_for_other_data)
 {
-    prepare(3, (const char *const[]){ "seats", "5", "rounds", "1000000", "tolerance", "0", NULL });
+    prepare(3, (const char *const[]){ "max-nodes", "5", "rounds", "1000000", "tolerance", "0", NULL });
     sites.skips_solver = true;
     ck_ok(service_start(&sites, ALL));
     ck_ok(service_run(&sites, 3));
@@ -804,7 +806,8 @@ start_averaging(cluster *nodes, p2p_swarm *swarm, size_t count)
 /* Three nodes begin again with their inputs, while the fourth one has the old average. */
 START_TEST(an_average_survives_a_restart_during_a_partition)
 {
-    static const char *const keys[] = { "problem", "consensus:dim=1", "rounds", "never", "tolerance", "1e-12", NULL };
+    static const char *const keys[] = { "problem",   "consensus:dim=1", "rounds", "unlimited",
+                                        "tolerance", "1e-12",           NULL };
     p2p_swarm *swarm;
     cluster nodes;
 

@@ -247,7 +247,7 @@ describe(churn_run *self, p2p_swarm *swarm, uint64_t seed)
     P2P_TRY(p2p_swarm_set(swarm, "search", "no"));
     P2P_TRY(p2p_swarm_set(swarm, "topology", "exponential"));
     P2P_TRY(p2p_swarm_set(swarm, "tolerance", self->kind == DECLARED ? "1e-10" : "1e-8"));
-    P2P_TRY(p2p_swarm_set(swarm, "straggler-timeout", skips_stragglers ? "auto" : "never"));
+    P2P_TRY(p2p_swarm_set(swarm, "straggler-timeout", skips_stragglers ? "auto" : "none"));
     for (size_t rank = 0; rank < self->nodes; rank++)
         P2P_TRY(p2p_swarm_add(swarm, NULL, NULL));
     if (self->verbose)

@@ -306,7 +306,7 @@ describe(restart_run *self, p2p_swarm *swarm, uint64_t seed)
     if (self->kind == TREE)
         P2P_TRY(p2p_swarm_set(swarm, "method", "tree-lbfgs"));
     if (self->is_continuous)
-        P2P_TRY(p2p_swarm_set(swarm, "rounds", "never"));
+        P2P_TRY(p2p_swarm_set(swarm, "rounds", "unlimited"));
     for (size_t rank = 0; rank < self->nodes; rank++)
         P2P_TRY(p2p_swarm_add(swarm, NULL, NULL));
     if (self->verbose)

@@ -85,9 +85,9 @@ static p2p_status
 run_scenario(service *self, int verbose)
 {
     static const char *const descriptions[][7] = {
-        { "seats", "5" },
-        { "seats", "5", "return-timeout", "5" },
-        { "seats", "5", "method", "cold" },
+        { "max-nodes", "5" },
+        { "max-nodes", "5", "return-timeout", "5" },
+        { "max-nodes", "5", "method", "cold" },
         { "topology", "ring", "return-timeout", "20" },
     };
 

@@ -168,8 +168,8 @@ service_state_path(const service *self, size_t rank, char path[SERVICE_PATH])
 static p2p_status
 describe(const service *self, p2p_swarm **out, const char *data)
 {
-    const char *const keys[] = { "problem", TABLE_PROBLEM,     "data", data, "shard", "own", "rounds",
-                                 "never",   "connect-timeout", "1d",   NULL };
+    const char *const keys[] = { "problem",   TABLE_PROBLEM,     "data", data, "shard", "own", "rounds",
+                                 "unlimited", "connect-timeout", "1d",   NULL };
 
     P2P_TRY(cluster_describe(out, self->founders, keys));
     for (const char *const *key = self->keys; *key != NULL; key += 2)
@@ -189,7 +189,7 @@ make_site(service *self, size_t rank)
     table_draw(&s->table, &self->random);
     snprintf(data, sizeof data, "csv:label=y:%s", service_table_path(self, rank, path));
     P2P_TRY(describe(self, &s->swarm, data));
-    P2P_TRY(p2p_swarm_set(s->swarm, "admitter", p2p_swarm_get(self->signer, "admitter")));
+    P2P_TRY(p2p_swarm_set(s->swarm, "admission-key", p2p_swarm_get(self->signer, "admission-key")));
     return p2pi_seats_copy(s->swarm, self->signer);
 }
 

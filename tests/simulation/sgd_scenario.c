@@ -137,7 +137,7 @@ describe(scenario *self, p2p_random *random, const char *rounds)
     static const char *const methods[] = { "acold", "acold", "acold", "cold:step=0.05" };
     const char *graph = PICK(random, graphs);
     const char *method = PICK(random, methods);
-    const char *straggler_timeout = below(random, 1) < 0.5 ? "auto" : "never";
+    const char *straggler_timeout = below(random, 1) < 0.5 ? "auto" : "none";
     const char *const keys[][2] = {
         { "topology", graph }, { "method", method }, { "straggler-timeout", straggler_timeout },
         { "rounds", rounds },  { "tolerance", "0" }, { "round-timeout", "2" }

@@ -8,14 +8,14 @@ network="--transport tcp --round-timeout 10"
 
 # The honest nodes of this swarm wait for four real timeouts, so it runs beside the other tests.
 "$P2POPT" run --nodes 5 --data sample:breast-cancer --problem logistic:lambda=0.01 --shard shuffled --max-byzantine 1 \
-    --rounds 100 --tolerance 0 $network --byzantine false-post:kind=silent@1 --quiet >silent.out 2>silent.err &
+    --rounds 100 --tolerance 0 $network --attack false-post:kind=silent@1 --quiet >silent.out 2>silent.err &
 silent=$! started=$!
 
 # run_with RULE ATTACK OUT: ten nodes, two of them attackers.
 run_with() {
     "$P2POPT" run --nodes 10 --topology complete --method robust-choco:gossip=1,step=1 --compressor qinf:bits=4 \
         --aggregator "$1" --problem logistic:lambda=1e-2 --data sample:heart --shard shuffled --rounds 100 --tolerance 0 \
-        $network --byzantine "$2@3,6" --json --quiet >"$3.json" 2>"$3.err"
+        $network --attack "$2@3,6" --json --quiet >"$3.json" 2>"$3.err"
 }
 
 # between LOW HIGH OUT: the honest nodes' final f - f* lies in this range.
@@ -56,7 +56,7 @@ refits_under_attack() {
         --port-base 28960 >refit/hints || return 1
     for rank in 0 1 2 3 4; do
         set -- --swarm refit/swarm.yaml --rank $rank --key refit/node-$rank.cert --output refit/$rank
-        [ $rank != 4 ] || set -- "$@" --byzantine sign-flip+false-post:kind=nan
+        [ $rank != 4 ] || set -- "$@" --attack sign-flip+false-post:kind=nan
         "$P2POPT" node "$@" >refit/$rank.log 2>&1 &
         track "$rank"
     done
@@ -95,7 +95,7 @@ fits_raw_tables_on_a_torus() {
                     print pressure "," flow "," pressure / 5 + 700 * flow + uniform() } }' >"torus/$rank.csv"
     done
     for rank in $honest; do torus_node "$rank"; done
-    torus_node 4 --byzantine sign-flip
+    torus_node 4 --attack sign-flip
     attacker=$!
     for rank in $honest; do
         ends "$(pid_of "$rank")" 120

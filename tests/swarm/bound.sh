@@ -1,5 +1,5 @@
 #!/bin/sh
-# Random problems: the bound that ends a run is never below f - f*. The run does not know f*; p2popt solve computes it.
+# Random problems: the bound that ends a run is never below f - f*. The run does not know f*; p2popt reference computes it.
 # BOUND_COUNT sets the number of problems, and BOUND_SEED the first seed.
 . "$SRCDIR/tests/lib/swarm_lib.sh"
 
@@ -43,7 +43,7 @@ holds() {
     1,false) return 0 ;;
     *) return 1 ;;
     esac
-    "$P2POPT" solve $task >solve.json || return 1
+    "$P2POPT" reference $task >solve.json || return 1
     echo "$(json value <run.json) $(json value <solve.json) $(json residual <run.json) $tolerance" |
         awk '{ print "f - f* =", $1 - $2, "bound", $3; exit !(NF == 4 && $1 - $2 <= $3 + 1e-15 && $3 <= $4) }'
 }
@@ -63,7 +63,7 @@ resumes() {
     set -- --nodes 6 --topology ring --method cold --problem quadratic:dim=129 --transport sim --quiet --tolerance 1e-9
     "$P2POPT" run "$@" --rounds 2000 --output whole --force || return 1
     for rounds in 8 12 16 20 24 2000; do
-        "$P2POPT" run "$@" --rounds $rounds --checkpoint saved --resume-if-any --output pieces
+        "$P2POPT" run "$@" --rounds $rounds --checkpoint saved --resume=auto --output pieces
     done
     cmp whole/solution.npy pieces/solution.npy &&
         "$P2POPT" run "$@" --tolerance 1e-13 --rounds 2000 --checkpoint saved --resume &&
@@ -72,7 +72,7 @@ resumes() {
 }
 check "a resumed run returns the same point, and can have another tolerance" resumes
 
-small() { "$P2POPT" run --nodes 4 --method cold --problem quadratic --transport sim --quiet --resume-if-any "$@" 2>small.err; }
+small() { "$P2POPT" run --nodes 4 --method cold --problem quadratic --transport sim --quiet --resume=auto "$@" 2>small.err; }
 # The first run saves a checkpoint with a preconditioner, and fails only because 30 rounds are too few. Tolerance 0
 # switches off the convergence checks, and with them the preconditioner.
 keeps_its_kind() {

@@ -58,14 +58,14 @@ describe() {
         --problem logistic:lambda=0.01,intercept=yes,weights=samples "$@" >hints 2>&1 &&
         sed -i "s|tcp://127.0.0.1:|ipc://$work/|" swarm/swarm.yaml
 }
-# sites STATUS [RANKS]: start the sites with --resume-if-any, as the systemd unit does. Each must exit with this
+# sites STATUS [RANKS]: start the sites with --resume=auto, as the systemd unit does. Each must exit with this
 # status.
 sites() {
     rm -f ./?/model.json
     pids=
     for rank in ${2:-0 1 2}; do
         (cd $rank && exec "$P2POPT" node --swarm ../swarm/swarm.yaml --rank $rank --output . --allow-disclosure --checkpoint saved \
-            --key ../swarm/node-$rank.cert_secret --resume-if-any --allow-missing >log 2>&1) &
+            --key ../swarm/node-$rank.cert_secret --resume=auto --allow-missing >log 2>&1) &
         pids="$pids $!" started="$started $!"
     done
     for pid in $pids; do
@@ -139,7 +139,7 @@ all_rounds() {
 check "a run that has done all its rounds writes the same files again" all_rounds
 no_round_is_left() {
     mv 2/saved kept || return 1
-    (cd 2 && exec "$P2POPT" node --swarm ../swarm/swarm.yaml --output . --allow-disclosure --checkpoint saved --resume-if-any \
+    (cd 2 && exec "$P2POPT" node --swarm ../swarm/swarm.yaml --output . --allow-disclosure --checkpoint saved --resume=auto \
         --key ../swarm/node-2.cert_secret >log 2>&1) &
     late=$! started="$started $!"
     sites 0 "0 1" && ends $late 60 && is "$status" 1 status && test -s 0/model.json && rm -rf 2/saved && mv kept 2/saved
@@ -163,7 +163,7 @@ keeps_complete_model() {
     for _ in 1 2; do
         for rank in 0 1 2; do
             (cd $rank && exec "$P2POPT" node --swarm ../swarm/swarm.yaml --output . --allow-disclosure --checkpoint saved \
-                --resume-if-any --key ../swarm/node-$rank.cert_secret >log 2>&1) &
+                --resume=auto --key ../swarm/node-$rank.cert_secret >log 2>&1) &
             started="$started $!"
         done
         for pid in $started; do ends "$pid" 60 || return 1; done

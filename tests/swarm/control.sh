@@ -11,7 +11,7 @@ sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" s/swarm.yaml >swarm.yaml
 nodes_withstand() {
     honest=
     for rank in 0 1 2 3 4; do
-        "$P2POPT" node --swarm swarm.yaml --rank $rank --key s/node-$rank.cert_secret --byzantine "$1@4" \
+        "$P2POPT" node --swarm swarm.yaml --rank $rank --key s/node-$rank.cert_secret --attack "$1@4" \
             >$rank.log 2>&1 &
         started="$started $!"
         [ $rank = 4 ] || honest="$honest $!"
@@ -41,7 +41,7 @@ check "bad-resync" nodes_withstand bad-resync "is absent"
 # run_withstands TRANSPORT ATTACK: f - f* must fall to a tenth of its initial value of 0.3.
 run_withstands() {
     "$P2POPT" run $swarm --transport "$1" --json >out.json 2>err \
-        --byzantine "stop+skip+bye+huge-smoothness+false-link-state+flapping-link+bad-resync:at=14+$2@4" ||
+        --attack "stop+skip+bye+huge-smoothness+false-link-state+flapping-link+bad-resync:at=14+$2@4" ||
         { cat err; return 1; }
     said err "node 4 reports" && is "$(json rounds <out.json)" 120 rounds &&
         json gap <out.json | awk '{ print; exit !($1 < 0.03) }'

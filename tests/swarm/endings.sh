@@ -130,7 +130,7 @@ check "SIGTERM before the tolerance auto leaves a model that is marked as not co
 check "so it does with minibatches" leaves --data sample:heart --problem logistic --batch 4
 
 service_leaves() {
-    local_swarm service --rounds never || return 1
+    local_swarm service --rounds unlimited || return 1
     all_sites || return 1
     kill -TERM $pid2 || return 1
     ends $pid2 60
@@ -139,7 +139,7 @@ service_leaves() {
 check "in continuous mode, SIGTERM is a normal end" service_leaves
 
 service_restarts_alone() {
-    local_swarm alone --rounds never --method auto --tolerance auto --data sample:heart --problem logistic || return 1
+    local_swarm alone --rounds unlimited --method auto --tolerance auto --data sample:heart --problem logistic || return 1
     site 0 && site 1 && site 2 && wait_for 120 test -s results/node-2.npy || return 1
     "$P2POPT" stop control-0 && expect_exit 0 $pid0 $pid1 $pid2 || return 1
     site 2 && logs 2 "no neighbour is connected" || return 1
@@ -151,7 +151,7 @@ check "a site that restarts alone lists the others as absent" service_restarts_a
 
 # The step size is far too large, so the only node diverges.
 service_fails() {
-    local_swarm failing --nodes 1 --rounds never --method dgd:step=1e6 || return 1
+    local_swarm failing --nodes 1 --rounds unlimited --method dgd:step=1e6 || return 1
     timeout 60 "$P2POPT" node --swarm swarm.yaml --key node-0.cert --json >node.json
     is $? 1 status || return 1
     said node.json '"outcome": "not converged"' '"reached": false'

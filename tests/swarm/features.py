@@ -130,7 +130,7 @@ def defended(problem, options, nodes):
 
 def byzantine_peers(problem):
     """The same attack must ruin a run without the defence."""
-    options, attack = PROBLEMS[problem], f"--byzantine sign-flip@{NODES - 1}"
+    options, attack = PROBLEMS[problem], f"--attack sign-flip@{NODES - 1}"
     if problem == VI:
         assert "unrelated operators or parts of one: nothing can" in simulate(f"{options} --max-byzantine 1")["error"]
         write_operators(NODES)
@@ -182,7 +182,7 @@ def dynamic_membership(problem):
 
     with processes:
         options = PROBLEMS[problem] + ("" if problem == VI else " --shard own")
-        complete(f"init --nodes 2 --seats 3 --rounds never --host {host} --output first {options}")
+        complete(f"init --nodes 2 --max-nodes 3 --rounds unlimited --host {host} --output first {options}")
         nodes = [start_node("first", f"node-{i}.cert_secret", name) for i, name in enumerate(["first", "second"])]
         until(lambda: round_of("first"))
         ticket = start("invite --into first --yes", stdout=subprocess.PIPE).stdout.readline()

@@ -142,7 +142,7 @@ check "a resumed run reaches the same solution with Newton restart points" repea
 # Ten rounds are too few, so the run fails. A second call resumes with no round left, and must repeat that verdict.
 on_its_way() {
     ! "$P2POPT" run --quiet --transport sim --nodes 2 --problem robust-ls --data sample:heart --batch 4 --rounds 10 \
-        --tolerance auto --checkpoint short --resume-if-any >log 2>&1 && said log "x is still moving steadily"
+        --tolerance auto --checkpoint short --resume=auto >log 2>&1 && said log "x is still moving steadily"
 }
 stays_on_its_way() { on_its_way && on_its_way && said log "nothing left to do"; }
 check "a noisy game that ends on its way is no success when it resumes" stays_on_its_way

@@ -34,7 +34,7 @@ finishes() {
         is "$status" 0 "status of site $rank" || { tail site$rank/log; return 1; }
         tail -n +2 site$rank/t.csv >>pooled.csv
     done
-    "$P2POPT" solve --data csv:label=y,scale=none:pooled.csv --problem $problem --output pooled --force >solved &&
+    "$P2POPT" reference --data csv:label=y,scale=none:pooled.csv --problem $problem --output pooled --force >solved &&
         is "$(json reached <site$rank/model.json)" true reached &&
         echo "$(json f <site$rank/model.json) $(json f <pooled/model.json)" | awk '{ print; exit ($1 - $2) ^ 2 > 1e-16 }'
 }
@@ -57,9 +57,9 @@ attacker_is_left_out() {
     for rank in 0 1 2 3; do tail -n +2 site$rank/t.csv | sed "s/^/s$rank,/" >>all.csv; done
     tail -q -n +2 site[123]/t.csv >>pooled.csv
     set -- --problem logistic:lambda=0.5,weights=samples
-    "$P2POPT" solve "$@" --data csv:label=y,scale=none:pooled.csv --output pooled --force >solved &&
+    "$P2POPT" reference "$@" --data csv:label=y,scale=none:pooled.csv --output pooled --force >solved &&
         "$P2POPT" run "$@" --data csv:label=y,scale=none:all.csv --shard column:name=site --topology complete --method cold \
-            --byzantine silent@0 --transport sim --rounds 2000 --tolerance 0 --output . --force --json >run.json || return 1
+            --attack silent@0 --transport sim --rounds 2000 --tolerance 0 --output . --force --json >run.json || return 1
     is "$(json sites <model.json | json contributed | xargs)" "false true true true" contributed &&
         echo "$(json f <model.json) $(json optimum <run.json) $(json f <pooled/model.json)" |
         awk '{ print; exit ($1 - $3) ^ 2 + ($2 - $3) ^ 2 > 1e-16 }'
@@ -80,7 +80,7 @@ check "a site that a robust rule leaves out has not contributed" may_be_discarde
 sees_its_neighbours() {
     describe --topology ring --method dgd --aggregator nna:f=0 --rounds 30 --tolerance 0 || return
     for start in first second; do
-        for rank in 0 1 2 3; do node $rank --checkpoint saved --resume-if-any; done
+        for rank in 0 1 2 3; do node $rank --checkpoint saved --resume=auto; done
         for rank in 0 1 2 3; do ends "$(pid_of "$rank")" 60; done
         cp site1/model.json $start.json || return
     done

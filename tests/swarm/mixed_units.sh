@@ -31,7 +31,7 @@ predicts() {
     "$P2POPT" predict --model "$1" words.svm 2>&1 >/dev/null | tee accuracy && grep -E 'accuracy 0[.]8(49|5)' accuracy
 }
 check "the model predicts from the raw columns" predicts words/model.json
-warm_start() { words --method cold --rounds 1 --tolerance 0 --start words/model.json && near "$(json value <run.json)" $minimum 0.1; }
+warm_start() { words --method cold --rounds 1 --tolerance 0 --warm-start words/model.json && near "$(json value <run.json)" $minimum 0.1; }
 check "a run begins at such a model" warm_start
 resumes() {
     words --rounds 40 --tolerance 0 --output whole && words --rounds 17 --tolerance 0 --checkpoint saved &&
@@ -113,7 +113,7 @@ for i in 0 1 2 3; do
 done
 own_years() {
     problem=ridge:lambda=1e-3,intercept=yes
-    cat ./?/years.svm >years.svm && "$P2POPT" solve --data years.svm --problem $problem --output all_years >solve.out &&
+    cat ./?/years.svm >years.svm && "$P2POPT" reference --data years.svm --problem $problem --output all_years >solve.out &&
         describe years.svm --problem $problem --rounds 400 --tolerance 1e-12 && run_sites &&
         same_entries 2/out/node-2.npy all_years/solution.npy 1e-2
 }
@@ -139,7 +139,7 @@ table 3 >three.csv
 
 # agrees FILE PROBLEM [TOLERANCE]: acold has the solution of the solver for one machine.
 agrees() {
-    "$P2POPT" solve --data "$1" --problem "$2" --output solved --force >solve.out &&
+    "$P2POPT" reference --data "$1" --problem "$2" --output solved --force >solve.out &&
         run --nodes 4 --data "$1" --problem "$2" --method acold --optimum none --rounds 1500 --tolerance 0 --output got &&
         same_entries got/solution.npy solved/solution.npy "${3:-1e-4}"
 }

@@ -58,7 +58,7 @@ one_file() {
 }
 check "the column of the shard rule gives site effects" one_file
 skips() {
-    "$P2POPT" solve "csv:use=year/ward,site=auto,skip=centre/ward:trial.csv" --label ill --shard column:centre \
+    "$P2POPT" reference "csv:use=year/ward,site=auto,skip=centre/ward:trial.csv" --label ill --shard column:centre \
         --output skips && is "$(cut -d, -f1 skips/coefficients.csv | xargs)" "term (intercept) year" terms
 }
 check "skip, which the messages suggest, wins over use and site" skips

@@ -31,7 +31,7 @@ launch() {
 node() {
     rank=$1
     shift
-    launch "$rank" node --swarm s/swarm.yaml --key "s/node-$rank.cert_secret" --checkpoint "saved-$rank" --resume-if-any \
+    launch "$rank" node --swarm s/swarm.yaml --key "s/node-$rank.cert_secret" --checkpoint "saved-$rank" --resume=auto \
         --allow-disclosure "$@"
 }
 exits() { ends "$1" 60 && is "$status" "$2" "exit status"; }
@@ -92,7 +92,7 @@ pending_look_up() {
 check "a node ends while its own name is being looked up" pending_look_up tcp://far.test:7000 nat
 check "a node ends while its relay is being looked up" pending_look_up relay://far.test:7000 relay://far.test:7000
 
-meet() { launch "$@" rows.csv --name "site$1" --output "site$1" --yes --allow-disclosure; }
+meet() { launch "$@" rows.csv --site-name "site$1" --output "site$1" --yes --allow-disclosure; }
 ticket() { grep '^p2popt1[a-z2-7]*$' 0.out; }
 guest_stops() {
     rm -f pending || return 1

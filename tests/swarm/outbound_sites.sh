@@ -28,13 +28,13 @@ all_have_the_fit() {
 }
 
 three_commands() {
-    at 0 invite --nodes 3 mine.csv --label outcome --relay $relay --name ulm || return 1
+    at 0 invite --nodes 3 mine.csv --label outcome --relay $relay --site-name ulm || return 1
     ticket 2 0.log || return 1
-    at 1 join "$(ticket 1 0.log)" mine.csv --name bonn || return 1
+    at 1 join "$(ticket 1 0.log)" mine.csv --site-name bonn || return 1
     logs 0 "has agreed" || return 1
     stop_relay || return 1
     start_relay || return 1
-    at 2 join "$(ticket 2 0.log)" mine.csv --name hof || return 1
+    at 2 join "$(ticket 2 0.log)" mine.csv --site-name hof || return 1
     all_have_the_fit 3
 }
 check "three commands give the pooled fit, although the relay restarts" three_commands
@@ -42,15 +42,15 @@ check "three commands give the pooled fit, although the relay restarts" three_co
 # The later site meets the inviter at the relay, and its edges also pass the relay.
 has_members() { grep -q '"reached": true' "$1/open/model.json" && is "$(grep -c '"contributed": true' "$1/open/model.json")" "$2" members; }
 two_sites_start() {
-    at 0 invite --seats 3 --rounds never mine.csv --label outcome --relay $relay --name ulm "$@" || return 1
+    at 0 invite --max-nodes 3 --rounds never mine.csv --label outcome --relay $relay --site-name ulm "$@" || return 1
     ticket 1 0.log || return 1
-    at 1 join "$(ticket 1 0.log)" mine.csv --name bonn "$@" || return 1
+    at 1 join "$(ticket 1 0.log)" mine.csv --site-name bonn "$@" || return 1
     wait_for 120 has_members 1 2
 }
 third_site_joins() {
     start into 0 ip netns exec "$space-0" p2popt invite --into open --yes || return 1
     ticket 1 into.log || return 1
-    at 3 join "$(ticket 1 into.log)" mine.csv --name kiel "$@" || return 1
+    at 3 join "$(ticket 1 into.log)" mine.csv --site-name kiel "$@" || return 1
     exits into 0 || return 1
     wait_for 120 has_members 3 3
 }

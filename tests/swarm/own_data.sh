@@ -114,7 +114,7 @@ check "which accepts another order" robust area 000 "2 features"
 # declared to have 200 rows, which gives it the weight 200 / 600 and a warning.
 false_row() {
     pids=
-    "$P2POPT" init --nodes 5 --output five --max-byzantine 1 --rows 100,100,100,100,200 --shard own --rounds 60 --tolerance 0 \
+    "$P2POPT" init --nodes 5 --output five --max-byzantine 1 --site-rows 100,100,100,100,200 --shard own --rounds 60 --tolerance 0 \
         --data csv:label=y,scale=standard:t.csv --problem logistic:lambda=0.01 >hints 2>init.err || return 1
     sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" five/swarm.yaml >swarm.yaml
     for i in 0 1 2 3 4; do

@@ -78,7 +78,7 @@ own_options() {
     found csv:na=x,delimiter=comma:a.csv || return 1
     ! grep 'na=x\|delimiter' s/swarm.yaml || return 1
     node north
-    node west b.txt --na refused --encoding utf-16 --delimiter semicolon
+    node west csv:encoding=utf-16,delimiter=semicolon:b.txt --na refused
     node east c.csv
     all_succeed || return 1
     estimate bmi 330 || return 1
@@ -262,7 +262,7 @@ jobs_at_sites() {
 }
 check "also at sites, which know only the Hessian" jobs_at_sites
 
-solved() { "$P2POPT" solve 1.csv --label cost --output solved.json && said solved.json "these terms have no estimate"; }
+solved() { "$P2POPT" reference 1.csv --label cost --output solved.json && said solved.json "these terms have no estimate"; }
 check "solve finds collinear columns" solved
 
 # Column x260 repeats x259, but the search for dependent terms is limited to 256 parameters.

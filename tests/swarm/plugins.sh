@@ -49,7 +49,7 @@ check "run has the same solution on each transport" runs
 # With the medoid, the loss must fall from its initial ln 2 = 0.69. With the mean, the attacker makes it rise.
 aggregates() {
     for rule in mean my-medoid; do
-        p2popt run --plugin plugin.so $own --aggregator $rule --byzantine shift:offset=1@3 --rounds 100 --tolerance 0 --transport sim \
+        p2popt run --plugin plugin.so $own --aggregator $rule --attack shift:offset=1@3 --rounds 100 --tolerance 0 --transport sim \
             --json --quiet --output $rule 2>/dev/null | json value >$rule.value
     done
     awk -v mean="$(cat mean.value)" '{ exit !($1 < 0.6 && mean > 1) }' my-medoid.value
@@ -75,7 +75,7 @@ compares() {
 }
 check "compare passes it on, and records it" compares
 tunes() {
-    p2popt tune --plugin plugin.so $own --trials 4 --gap 1e-3 >out &&
+    p2popt tune --plugin plugin.so $own --trials 4 --goal gap=1e-3 >out &&
         line=$(grep '^  p2popt run' out) && eval "$line --transport sim --output tuned" && said out my-ef21
 }
 check "tune prints a command that runs" tunes
@@ -129,10 +129,10 @@ meets() { # NAME OPTION-OF-THE-GUEST...
     shift
     p2popt invite "$tables/bonn/machines.csv" --label outcome --nodes 2 \
         --plugin plugin.so --method my-ef21 --compressor my-block-max --topology star --rounds 5 --tolerance 0 --host 127.0.0.1 \
-        --name inviter --yes --allow-disclosure --output $name-0 >$name.ticket 2>0.log </dev/null &
+        --site-name inviter --yes --allow-disclosure --output $name-0 >$name.ticket 2>0.log </dev/null &
     started=$!
     wait_for 60 grep '^p2popt1' $name.ticket &&
-        p2popt join - "$tables/ulm/machines.csv" --name guest --host 127.0.0.1 --yes --allow-disclosure --output $name-1 "$@" \
+        p2popt join - "$tables/ulm/machines.csv" --site-name guest --host 127.0.0.1 --yes --allow-disclosure --output $name-1 "$@" \
             <$name.ticket >1.log 2>&1
     guest=$?
     kill -9 $started

@@ -141,8 +141,6 @@ check "the consent names the sketches of tree-lbfgs" sketched
 check "two sites need it" is_refused_without_consent 2
 agreed() { trains && said 1.err "accepted by the operator"; }
 check "one option is enough for two sites" agreed
-former_name() { (all=--allow-unmasked && agreed); }
-check "so is its former name" former_name
 given_sites() { tables && refuses "its limits" "2 sites: expected at least 3" --limits sites=3; }
 check "the consent does not lower a limit that the operator has given" given_sites
 
@@ -158,7 +156,7 @@ configured_study() {
 check "a configuration with a study is refused, with the last release that runs it" configured_study
 check "so is invite --study" refuses_study invite --nodes 3 1/mine.csv --study study.yaml
 check "so is run --study" refuses_study run --study=study.yaml 1/mine.csv
-check "so is solve --study" refuses_study solve --study study.yaml 1/mine.csv
+check "so is reference --study" refuses_study reference --study study.yaml 1/mine.csv
 
 # ---- the dry run and the sent log
 

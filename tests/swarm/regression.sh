@@ -1,5 +1,5 @@
 #!/bin/sh
-# Regression on a table of patients: `node`, `run` and `solve` give the coefficients of the pooled rows, and print a caveat
+# Regression on a table of patients: `node`, `run` and `reference` give the coefficients of the pooled rows, and print a caveat
 # where these could mislead. A test that does not call `tables` uses the data of the test before it.
 . "$SRCDIR/tests/lib/swarm_lib.sh"
 
@@ -112,16 +112,16 @@ check "a penalised fit keeps all levels" penalty
 here() { "$P2POPT" "$@" all.csv --label ill --output here --force >out 2>err; }
 fits() { here "$@" && is_pooled_fit here; }
 solves() {
-    fits solve || return 1
+    fits reference || return 1
     ! grep warning err || return 1
     said out "logistic regression" || return 1
     grep '^sex=male  *0.715  *2.044$' out
 }
-check "solve prints the estimates and the odds ratios" solves
+check "reference prints the estimates and the odds ratios" solves
 
-as_json() { here solve --json && is "$(json converged <out)" true converged; }
+as_json() { here reference --json && is "$(json converged <out)" true converged; }
 check "--json prints its results" as_json
-check "a solver option gives the same estimates" fits solve --nodes 3
+check "a solver option gives the same estimates" fits reference --nodes 3
 check "and so does run" fits run
 check "also on a star" fits run --transport sim --topology star --nodes 7
 check "and after failures" fits run --transport sim:latency=0.05,churn=3,churn-every=0.2,churn-for=1 \
@@ -129,15 +129,15 @@ check "and after failures" fits run --transport sim:latency=0.05,churn=3,churn-e
 check "and after a restart of a process" fits run --nodes 3 --kill 2:2 --return-timeout 100 --allow-missing
 
 replaces() {
-    ! "$P2POPT" solve all.csv --label ill --output here 2>err || return 1
+    ! "$P2POPT" reference all.csv --label ill --output here 2>err || return 1
     said err --force || return 1
     is_pooled_fit here || return 1
-    fits solve || return 1
+    fits reference || return 1
     ! test -e here/run.jsonl
 }
-check "solve replaces the results of a swarm, but only with --force" replaces
+check "reference replaces the results of a swarm, but only with --force" replaces
 
-one_output() { "$P2POPT" solve all.csv --label ill --output one.json 2>err && test -f one.json; }
+one_output() { "$P2POPT" reference all.csv --label ill --output one.json 2>err && test -f one.json; }
 check "a single file as the output gets the model" one_output
 
 robust() { here run --transport sim --max-byzantine 1 --rounds 50 --tolerance 0 && said out "caveat: a robust aggregator"; }
@@ -154,15 +154,15 @@ check "a table without a site says so" lacks_a_site
 
 # The expected numbers are from glm(ill ~ 0 + age + marker + sex) of R.
 no_intercept() {
-    here solve --problem logistic:intercept=no || return 1
+    here reference --problem logistic:intercept=no || return 1
     has_estimate here sex=male -4.17648645054 || return 1
     ! grep caveat out || return 1
-    "$P2POPT" solve --data csv:label=ill,scale=standard:all.csv --problem logistic:intercept=no >out || return 1
+    "$P2POPT" reference --data csv:label=ill,scale=standard:all.csv --problem logistic:intercept=no >out || return 1
     said out "caveat: the scale option"
 }
 check "without an intercept, the short form keeps the origin, and a scaled fit has a caveat" no_intercept
 
-stale() { here solve --problem svm && ! ls here/coefficients.csv; }
+stale() { here reference --problem svm && ! ls here/coefficients.csv; }
 check "a model without a table leaves none of an earlier run" stale
 
 # Site 1 lacks the age in its first 3 rows and the sex in its last 4, which makes 7 missing values.
@@ -209,7 +209,7 @@ check "also on a star" counts_rows 3 --topology star
 fills_gaps() {
     age=$(awk -F, 'NR > 1 && $1 != "NA" && $2 != "" { sum += $2; rows++ } END { printf "%.12g", sum / rows }' all.csv)
     printf '%s\n' sex,age,marker male,,1 "male,$age,1" >gaps.csv || return 1
-    here solve || return 1
+    here reference || return 1
     "$P2POPT" predict --model here gaps.csv |
         awk -F, '{ print; p[NR] = $NF } END { exit NR != 3 || (p[2] - p[3]) ^ 2 > 1e-12 }'
 }
@@ -217,13 +217,13 @@ check "a prediction fills a gap with the mean of the complete rows" fills_gaps
 
 # Deleting the incomplete rows by hand must not change the coefficients.
 complete_rows() {
-    here solve || return 1
+    here reference || return 1
     said out "7 rows are left out" || return 1
     said err 'column "sex" has the most, 4 of 300' || return 1
     mv here/coefficients.csv first.csv || return 1
     grep -v '^NA\|,,' all.csv >complete.csv || return 1
     mv complete.csv all.csv || return 1
-    here solve || return 1
+    here reference || return 1
     cmp here/coefficients.csv first.csv
 }
 check "the short form imputes nothing" complete_rows
@@ -252,21 +252,21 @@ codes_in_one_file() {
     ! grep caveat out
 }
 check "and so does a run on the sites of one file" codes_in_one_file "run --transport sim"
-check "and solve" codes_in_one_file solve
+check "and reference" codes_in_one_file reference
 
 # The marker becomes a column of nearly unique integers, named patient_id.
 identifies() {
     tables 'marker = 7000 + (37 * j + site) % 1000' || return 1
     sed '1s/marker/patient_id/' all.csv >named.csv || return 1
-    ! "$P2POPT" solve --data csv:label=ill:named.csv --problem logistic 2>err || return 1
+    ! "$P2POPT" reference --data csv:label=ill:named.csv --problem logistic 2>err || return 1
     said err 'column "patient_id" seems to identify the rows: expected' || return 1
-    "$P2POPT" solve --data csv:label=ill,use=age/patient_id:named.csv --problem logistic | grep ^patient_id
+    "$P2POPT" reference --data csv:label=ill,use=age/patient_id:named.csv --problem logistic | grep ^patient_id
 }
 check "an identifier becomes a term only on request" identifies
 
 few_rows() {
     printf '%s\n' y,ward 1,a 3,a 2,b 5,b 4,c 7,c 1,d 9,d >few.csv &&
-        "$P2POPT" solve --data csv:label=y:few.csv --problem least-squares | grep ^ward=d
+        "$P2POPT" reference --data csv:label=y:few.csv --problem least-squares | grep ^ward=d
 }
 check "a category of a small table is no identifier" few_rows
 
@@ -297,16 +297,16 @@ check "and with counts" separation --problem poisson
 warns() { here "$@" && said err "the fit may not exist" && test -s here/model.json; }
 check "run warns with any method" warns run --transport sim --method tree-lbfgs
 check "and with a large tolerance" warns run --transport sim --method acold --tolerance 1e-3
-check "and so does solve, which still gives a model" warns solve
+check "and so does reference, which still gives a model" warns reference
 
-collinear() { tables 'marker = 2 * age' && here solve && said out 'follow from earlier terms: marker'; }
+collinear() { tables 'marker = 2 * age' && here reference && said out 'follow from earlier terms: marker'; }
 check "collinear columns get a model too" collinear
 
-# `solve` sends nothing to other sites, so it fits a table of only 24 rows without mentioning their disclosure limits.
+# `reference` sends nothing to other sites, so it fits a table of only 24 rows without mentioning their disclosure limits.
 tiny() {
     tables || return 1
     head -n 25 1/t.csv | cut -d, -f2,4 >all.csv || return 1
-    here solve || return 1
+    here reference || return 1
     grep '^age ' out || return 1
     ! grep refuse err
 }
@@ -314,14 +314,14 @@ check "the rule for sites does not apply to the own table" tiny
 
 names_event() {
     tables 'ill = ill ? "DECEASED" : "LIVING"' || return 1
-    ! here solve || return 1
+    ! here reference || return 1
     said err '"DECEASED" and "LIVING"' || return 1
-    fits solve --problem logistic:positive=DECEASED || return 1
+    fits reference --problem logistic:positive=DECEASED || return 1
     said out "the event is ill=DECEASED" || return 1
     said here/model.json '"event": "ill=DECEASED"'
 }
 check "an event in text must be declared, and the results name it" names_event
 
-evident() { tables 'ill = ill ? "Yes" : "no"' && fits solve && said out "the event is ill=Yes"; }
+evident() { tables 'ill = ill ? "Yes" : "no"' && fits reference && said out "the event is ill=Yes"; }
 check "but yes is the event in any spelling" evident
 plan

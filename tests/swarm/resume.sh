@@ -121,7 +121,7 @@ for method in byz-ef21 robust-choco; do
 done
 for attack in sign-flip alie equivocate; do
     check "a run with the attack $attack resumes" variant $attack \
-        "--transport sim --topology complete --method choco --aggregator median --byzantine $attack@3"
+        "--transport sim --topology complete --method choco --aggregator median --attack $attack@3"
 done
 check "floats resume" variant f32 "--transport sim --dtype f32"
 check "processes resume" variant tcp "--transport tcp"
@@ -179,9 +179,9 @@ nothing() {
 }
 check "a node without any cannot resume" nothing
 
-# With --resume-if-any, the same options serve for the first start and for a restart.
+# With --resume=auto, the same options serve for the first start and for a restart.
 if_any() {
-    set -- $common --checkpoint any --resume-if-any --checkpoint-every 0
+    set -- $common --checkpoint any --resume=auto --checkpoint-every 0
     whole straight $common --transport sim || return 1
     run "$@" --transport sim --rounds 17 --tolerance 0 >any.json || return 1
     run "$@" --transport ipc --rounds 40 --tolerance 0 --output any.resumed --force >any.json || return 1
@@ -195,7 +195,7 @@ check "where there are none a swarm begins again if it may" if_any
 lost() {
     rank=$1
     shift
-    set -- --problem logistic:lambda=1e-2 --data sample:heart --tolerance 1e-9 --checkpoint lost --resume-if-any "$@"
+    set -- --problem logistic:lambda=1e-2 --data sample:heart --tolerance 1e-9 --checkpoint lost --resume=auto "$@"
     rm -rf lost && ! run "$@" --rounds 12 >lost.json && rm lost/node-$rank.checkpoint* &&
         run "$@" --rounds 5000 --log-level notice >lost.json 2>lost.err || { cat lost.err; return 1; }
     said lost.json '"outcome": "converged"' || return 1
@@ -207,7 +207,7 @@ check "so does the middle of a path" lost 1 --transport sim --topology path --me
 check "so does the root of a star" lost 0 --transport sim --topology star --method ef21 --compressor topk:k=50%
 
 # sgd ROUNDS OPTION...: a run without checks, whose verdict counts the rounds of each site.
-sgd() { run --transport sim --data sample:heart --batch 8 --checkpoint sgd --resume-if-any --rounds "$@" >sgd.json; }
+sgd() { run --transport sim --data sample:heart --batch 8 --checkpoint sgd --resume=auto --rounds "$@" >sgd.json; }
 # lost_late RANK OPTION...: it loses its checkpoints after 180 of 200 rounds.
 lost_late() {
     rank=$1

@@ -1,6 +1,6 @@
 #!/bin/sh
 # init and the nodes derive the same run plan (method, step size rule and stopping criterion) from the settings, so a
-# swarm that init accepts reaches its first round. --seats reserves ranks for members that join later.
+# swarm that init accepts reaches its first round. --max-nodes reserves ranks for members that join later.
 . "$SRCDIR/tests/lib/swarm_lib.sh"
 
 table="--data sample:heart --shard own"
@@ -39,14 +39,14 @@ has_plan() {
     reaches_round_1 && said 0.log "$line"
 }
 
-check "seats and minibatches have a default method" has_plan "the method is acold," --seats 8 $table --batch 8
-check "so have seats and a game" has_plan "cold-vi, the step size is measured" --seats 8 $game
-check "seats measure the step size" has_plan "acold, the step size is measured, and the run ends when a convergence check passes" --seats 8 $table
+check "seats and minibatches have a default method" has_plan "the method is acold," --max-nodes 8 $table --batch 8
+check "so have seats and a game" has_plan "cold-vi, the step size is measured" --max-nodes 8 $game
+check "seats measure the step size" has_plan "acold, the step size is measured, and the run ends when a convergence check passes" --max-nodes 8 $table
 check "seats keep L for a step size that decays" has_plan "follows from a formula, and the run ends after a fixed number of rounds" \
-    --seats 8 $table --method cold:schedule=inv,slope=100 --rounds 50 --tolerance 0
+    --max-nodes 8 $table --method cold:schedule=inv,slope=100 --rounds 50 --tolerance 0
 check "a robust run waits for a plateau" has_plan "ends when the model has settled" --max-byzantine 1 $table
 check "cold keeps its options on a game" has_plan "cold-vi, the step size is given, and the run never ends" \
-    $game --method cold:step=0.01 --rounds never
+    $game --method cold:step=0.01 --rounds unlimited
 check "dyna-cold names its form for games" has_plan 'method "dyna-cold" runs as "dyna-cold-vi"' $game --method dyna-cold
 
 # If two settings are incompatible for a data set, init also rejects them for a user-defined problem.
@@ -61,7 +61,7 @@ is_refused_or_runs() {
 }
 
 refused=0
-set -- "--max-byzantine 1" "--straggler-timeout auto" "--seats 6" "--rounds never" "--min-nodes 3" "--round-duration 10ms" "--batch 8" \
+set -- "--max-byzantine 1" "--straggler-timeout auto" "--max-nodes 6" "--rounds unlimited" "--min-nodes 3" "--round-duration 10ms" "--batch 8" \
     "--method cold:schedule=inv,slope=100" "$game"
 for first; do
     shift

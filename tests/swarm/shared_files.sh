@@ -129,7 +129,7 @@ refuses_shortened_data() {
 # The first reload must log the consent a second time. The file is then cut to 12 rows, which leaves each of the two
 # nodes 6, below the default limit of 11, so the second reload must fail.
 reload() {
-    patients && "$P2POPT" init --nodes 2 --data $table --problem ridge:lambda=1 --rounds never --output service >hints 2>&1 &&
+    patients && "$P2POPT" init --nodes 2 --data $table --problem ridge:lambda=1 --rounds unlimited --output service >hints 2>&1 &&
         sed -i "s|tcp://127.0.0.1:|ipc://$work/|" service/swarm.yaml || return 1
     pids=
     for rank in 0 1; do

@@ -15,14 +15,14 @@ table() {
         }
     }'
 }
-solve() { rm -rf t-model && "$P2POPT" solve "$@" >out 2>err; }
+reference() { rm -rf t-model && "$P2POPT" reference "$@" >out 2>err; }
 
 # chooses NAMES CELLS OPTIONS PROBLEM [OPTION VALUE]: with the first column as the label, the tool must choose these
 # data options and this problem. The equivalent options that it prints must give the same model.
 chooses() {
-    table 60 "$1" "$2" >t.csv && solve t.csv --label 1 ${5-} ${6-} || return 1
+    table 60 "$1" "$2" >t.csv && reference t.csv --label 1 ${5-} ${6-} || return 1
     said err "csv:$3,missing=drop,scale=standard:t.csv" && grep -e "--problem $4\$" err || return 1
-    eval "\"\$P2POPT\" solve $(sed -n 's/.*equivalent options: //p' err) --output again.json" || return 1
+    eval "\"\$P2POPT\" reference $(sed -n 's/.*equivalent options: //p' err) --output again.json" || return 1
     cmp again.json t-model/model.json && rm again.json || return 1
     "$P2POPT" predict --model t-model/model.json t.csv
 }
@@ -53,10 +53,10 @@ check "long names become numbers" chooses y,$long,b$long,x 'ill, 1, 1, x' label=
 
 other_files() {
     table 60 'y,9,3' 'ill, x, j % 4' | tr ,. ';,' >t.txt || return 1
-    solve t.txt --label y || return 1
+    reference t.txt --label y || return 1
     said out "odds ratio" || return 1
     said err csv:label=y,header=yes, "semicolon, decimal comma" || return 1
-    table 60 y,x 'ill, x' | solve - --label y || return 1
+    table 60 y,x 'ill, x' | reference - --label y || return 1
     said out "--model model/model.json" || return 1
     test -s model/model.json
 }
@@ -64,19 +64,19 @@ check "other suffixes, separators and headers, and a pipe" other_files
 
 explicit() {
     table 60 y,name,a,x '2 + j % 2 * 2, "N" j % 30, j % 7, x' >t.csv || return 1
-    solve csv:scale=range,skip=a,text=name:t.csv --label y --problem svm --output mine || return 1
+    reference csv:scale=range,skip=a,text=name:t.csv --label y --problem svm --output mine || return 1
     said err "csv:label=y,skip=a,text=name/y,missing=drop,scale=range:t.csv --problem svm" || return 1
     test -s mine/model.json && ! test -e t-model || return 1
-    solve --data t.csv --label y --problem ridge || return 1
+    reference --data t.csv --label y --problem ridge || return 1
     said err csv:label=y,skip=name,missing
 }
 check "explicit options win" explicit
-listed() { table 60 y,visit,x 'ill, j + 1, x' >t.csv && solve csv:use=visit:t.csv --label y && grep '^visit ' out; }
+listed() { table 60 y,visit,x 'ill, j + 1, x' >t.csv && reference csv:use=visit:t.csv --label y && grep '^visit ' out; }
 check "use keeps a column that looks like an identifier" listed
 
 refuses() { # NAMES CELLS MESSAGE
     table 60 "$1" "$2" >t.csv
-    solve t.csv --label y
+    reference t.csv --label y
     is $? 2 status && is "$(wc -l <err)" 1 lines && said err "$3" && ! test -e t-model
 }
 check "a typing error is not a category" refuses y,x 'ill, j == 7 ? "4.O" : x' 'has numbers, but also "4.O": correct'
@@ -106,17 +106,17 @@ gossips() {
     runs && said err "--nodes 4" && said out "Status          converged" "Network         4 nodes" "Error bound"
 }
 check "run gossips to the model of statsmodels" gossips
-solves() { "$P2POPT" solve all.csv --label ill --output solved >out 2>err && is_optimal solved/model.json; }
-check "solve finds it too" solves
+solves() { "$P2POPT" reference all.csv --label ill --output solved >out 2>err && is_optimal solved/model.json; }
+check "reference finds it too" solves
 keeps() {
-    for command in run solve; do
+    for command in run reference; do
         ! "$P2POPT" $command all.csv --label sex -p logistic:positive=male 2>err && said err --force && is_optimal all-model/model.json || return 1
     done
     "$P2POPT" run all.csv --label sex -p logistic:positive=male --force && is "$(json label <all-model/model.json)" sex label
 }
 check "only --force replaces it" keeps
 stands_alone() {
-    for command in run solve "init --nodes 2 --output all.csv"; do
+    for command in run reference "init --nodes 2 --output all.csv"; do
         ! "$P2POPT" $command all.csv --label ill 2>err && is "$(wc -l <err)" 1 "lines of $command" || return 1
     done
 }

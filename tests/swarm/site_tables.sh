@@ -154,14 +154,14 @@ one_file() {
 knows_gap() { one_file run --transport sim --tolerance auto --output one >out && said out "f - f* ="; }
 check "run has the same defaults, and knows the optimum" knows_gap
 mkdir one
-check "solve has the same defaults" one_file solve --output one/model.json
+check "reference has the same defaults" one_file reference --output one/model.json
 positive() {
     swarm logistic:lambda=0.01,positive=no && has 0/out/model.json -$glucose $intercept &&
         all_said 'the positive class is "no"' && is "$(json classes <0/out/model.json)" '["yes","no"]' classes
 }
 check "an option chooses the positive class" positive
 predicts() { # POSITIVE
-    "$P2POPT" solve --problem logistic:positive=$1 --data csv:label=ill,skip=patient:0/mine.csv --output m.json --force >&2 &&
+    "$P2POPT" reference --problem logistic:positive=$1 --data csv:label=ill,skip=patient:0/mine.csv --output m.json --force >&2 &&
         "$P2POPT" predict --model m.json --json 0/mine.csv >p.json && json predictions <p.json && json accuracy <p.json
 }
 numbers() {

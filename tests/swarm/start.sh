@@ -1,5 +1,5 @@
 #!/bin/sh
-# --start: a run begins at the model of an earlier run, and checks its tolerance on its own data.
+# --warm-start: a run begins at the model of an earlier run, and checks its tolerance on its own data.
 . "$SRCDIR/tests/lib/swarm_lib.sh"
 
 cp "$SRCDIR/examples/plants/ulm/machines.csv" new.csv
@@ -17,7 +17,7 @@ fit old scale=standard:old.csv --method cold --tolerance 1e-12 --rounds 20000 ||
 
 # stays OPTION...: a tiny step leaves the model where it began, although the scaling differs.
 stays() {
-    fit still scale=range:new.csv --start old/model.json --rounds 1 --tolerance 0 --compressor identity "$@" &&
+    fit still scale=range:new.csv --warm-start old/model.json --rounds 1 --tolerance 0 --compressor identity "$@" &&
         close "$(value still intercept)" "$(value old intercept)" 1e-6
 }
 check "the run begins at the model" stays --method nids:step=1e-12
@@ -26,12 +26,12 @@ check "so does a robust swarm" stays --method gd:step=1e-12 --topology complete 
 
 other_data() {
     fit cold scale=standard:new.csv --method cold --tolerance 1e-12 --rounds 20000 &&
-        fit warm scale=standard:new.csv --method cold --tolerance 1e-12 --rounds 20000 --start old/model.json &&
+        fit warm scale=standard:new.csv --method cold --tolerance 1e-12 --rounds 20000 --warm-start old/model.json &&
         close "$(value warm f)" "$(value cold f)" 2e-12 && ! close "$(value warm f)" "$(value old f)" 1e-4
 }
 check "with other data it ends at their optimum" other_data
 not_reached() {
-    fit short scale=standard:new.csv --method cold --tolerance 1e-12 --rounds 2 --start old/model.json
+    fit short scale=standard:new.csv --method cold --tolerance 1e-12 --rounds 2 --warm-start old/model.json
     is $? 1 status && is "$(value short reached)" false reached
 }
 check "the tolerance of the old model does not count" not_reached
@@ -41,19 +41,19 @@ check "the tolerance of the old model does not count" not_reached
 sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" s/swarm.yaml >swarm.yaml
 # pair OPTION...: node 0 starts from the old model, and node 1 has these options.
 pair() {
-    "$P2POPT" node --swarm swarm.yaml --key s/node-0.cert --start old/model.json --allow-disclosure >0.log 2>&1 &
+    "$P2POPT" node --swarm swarm.yaml --key s/node-0.cert --warm-start old/model.json --allow-disclosure >0.log 2>&1 &
     pid=$!
     started="$started $pid"
     timeout 60 "$P2POPT" node --swarm swarm.yaml --key s/node-1.cert --output second --force --allow-disclosure "$@" >1.log 2>&1
     ends $pid 60
 }
-first_counts() { pair --start cold/model.json && close "$(value second intercept)" "$(value old intercept)" 1e-6; }
+first_counts() { pair --warm-start cold/model.json && close "$(value second intercept)" "$(value old intercept)" 1e-6; }
 check "nodes with different models take the model of node 0" first_counts
 only_one() { pair && close "$(value second intercept)" "$(value old intercept)" 1e-6; }
 check "so does a node without a model" only_one
 
 misfit() {
-    "$P2POPT" run --nodes 2 --data sample:heart --problem ridge --start old/model.json 2>err
+    "$P2POPT" run --nodes 2 --data sample:heart --problem ridge --warm-start old/model.json 2>err
     is $? 2 status && said err "it is a classifier: expected a regression"
 }
 check "a model of another problem is refused" misfit

@@ -13,7 +13,7 @@ pooled_fit 3 write || exit 99
 via=
 agrees="--yes --allow-disclosure"
 
-invite() { start 0 0 sh -c 'exec "$@" >../tickets' sh $via p2popt invite mine.csv --label outcome $agrees --name ulm "$@"; }
+invite() { start 0 0 sh -c 'exec "$@" >../tickets' sh $via p2popt invite mine.csv --label outcome $agrees --site-name ulm "$@"; }
 # join RANK NUMBER-OF-THE-TICKET [OPTION]...
 join() {
     rank=$1 line=$(ticket "$2") || show_logs || return 1
@@ -127,7 +127,7 @@ vanishing() {
     exits 1 1 || return 1
     logs 0 "node 1 .* has left" || return 1
     rm -r 1/mine-model || return 1
-    join 1 4 --name lost || return 1
+    join 1 4 --site-name lost || return 1
     logs 0 "(lost) has agreed" || return 1
     kill -9 $pid1 || return 1
     logs 0 "(lost) does not answer" || return 1
@@ -186,8 +186,8 @@ restart() {
     printf 'hof ulm\nulm bonn\n' >0/net.edges || return 1
     invite --nodes 3 $here --topology net.edges --method cold --problem logistic:lambda=0.1 --rounds 4000000000 --tolerance 0 \
             --report-every 50 --round-timeout 60 --allow-missing --control control || return 1
-    join 1 1 --name bonn --allow-missing || return 1
-    join 2 2 --name hof --allow-missing $here || return 1
+    join 1 1 --site-name bonn --allow-missing || return 1
+    join 2 2 --site-name hof --allow-missing $here || return 1
     together || return 1
     said 1/mine-model/swarm.yaml edges:0-1/0-2 || return 1
     refused 1 "is already running" "$(ticket 1)" 1/mine.csv || return 1

@@ -14,9 +14,9 @@ both() {
     tune "$@" --json >"$name.json" && tune "$@" >"$name.out"
 }
 
-decided() { both best $problem --gap 1e-6 && said best.out reached costlier "best of" "p2popt run --nodes 4 --topology ring"; }
+decided() { both best $problem --goal gap=1e-6 && said best.out reached costlier "best of" "p2popt run --nodes 4 --topology ring"; }
 check "some candidates reach the gap, and others end when they cannot win" decided
-again() { tune $problem --gap 1e-6 --json | cmp - best.json; }
+again() { tune $problem --goal gap=1e-6 --json | cmp - best.json; }
 check "the same trials with the same ends" again
 
 # best_of NAME KEY: print this number of the best trial in NAME.json.
@@ -58,7 +58,7 @@ by_default() {
 check "without a goal, a trial has the rounds and the traffic of a plain run" by_default
 # unchecked OPTION...: the tuned run is as accurate as the plain one, within the margin of 2 %.
 unchecked() {
-    tune $problem "$@" --trials 12 --json >floor.json && said tune.err "the goal is --gap" &&
+    tune $problem "$@" --trials 12 --json >floor.json && said tune.err "the goal is --goal gap" &&
         "$P2POPT" run $problem "$@" --tolerance 0 --transport sim:latency=0.03,line=1e5 --json >plain.json 2>plain.err &&
         "$P2POPT" run --tuned floor.json --transport sim --json >tuned.json 2>tuned.err &&
         below "$(json gap <tuned.json)" "$(json gap <plain.json | awk '{ print 1.021 * $1 }')"
@@ -71,7 +71,7 @@ done
 best() { network=$1 && shift && tune --quiet --transport "sim:$network" "$@"; }
 # High latency favours few rounds, and thus a complete graph without compression. Low bandwidth rules that out.
 links() {
-    set -- --nodes 8 --problem consensus:dim=200 --gap 1e-3
+    set -- --nodes 8 --problem consensus:dim=200 --goal gap=1e-3
     best latency=0.1,line=1e9 "$@" >far.out && said far.out "--topology complete" "--compressor identity" &&
         best latency=0.001,line=1e4 "$@" >thin.out && ! grep -e "complete.*identity" thin.out
 }
@@ -79,7 +79,7 @@ check "the answer depends on the links" links
 # first NETWORK OPTION...: print the simulated seconds of a single trial of gd.
 first() {
     network=$1 && shift
-    tune --trials 1 --gap 1e-6 --json --nodes 5 --problem quadratic:dim=500 --method gd --transport "sim:$network" "$@" >first.json &&
+    tune --trials 1 --goal gap=1e-6 --json --nodes 5 --problem quadratic:dim=500 --method gd --transport "sim:$network" "$@" >first.json &&
         best_of first seconds
 }
 # Each of four connections gets 1e4 / 4 = 2500, so the time lies between those for links of 3000 and 2200.
@@ -98,23 +98,23 @@ bits() {
 }
 check "seconds and bits have different winners" bits
 faults() {
-    best latency=0.03,churn=3,churn-every=0.3,churn-for=0.3 $problem --gap 1e-6 --method cold --trials 1 --rounds 1000000000 >faults.out
+    best latency=0.03,churn=3,churn-every=0.3,churn-for=0.3 $problem --goal gap=1e-6 --method cold --trials 1 --rounds 1000000000 >faults.out
 }
 check "a trial ends at its goal after nodes have rejoined" faults
 check "an inexact method gets a smaller step size" tune --nodes 4 --problem quadratic --topology directed-ring \
-    --method sgp --gap 1e-2 --rounds 1000
+    --method sgp --goal gap=1e-2 --rounds 1000
 # At this rate, even one TCP segment takes longer than the default round-timeout of 10 s. tune repeats a
 # trial that fails in this way with a fixed timeout of 600 s, which the printed command must then include.
 patient() {
     for graph in complete star; do
         best latency=0.1,line=150 --nodes 3 --problem quadratic:dim=2000 --topology $graph --method gd --trials 2 \
-            --gap 1e-6 >long.out && said long.out "--round-timeout 600" || return 1
+            --goal gap=1e-6 >long.out && said long.out "--round-timeout 600" || return 1
     done
 }
 check "a line that is too slow for one segment gets a longer timeout" patient
 attack() {
-    tune --nodes 5 --problem ridge:lambda=0.1 --data sample:heart --byzantine sign-flip@3 --gap 1e-2 --trials 3 >attack.out &&
-        said attack.out "--aggregator 'arc|trimmed-mean'" "--byzantine sign-flip@3"
+    tune --nodes 5 --problem ridge:lambda=0.1 --data sample:heart --attack sign-flip@3 --goal gap=1e-2 --trials 3 >attack.out &&
+        said attack.out "--aggregator 'arc|trimmed-mean'" "--attack sign-flip@3"
 }
 check "an attack gets a robust aggregator" attack
 
@@ -124,7 +124,7 @@ named() {
 }
 check "only named methods and compressors are tried" named
 none() {
-    tune $problem --method lead --compressor identity --rounds 10 --gap 1e-12 >none.out
+    tune $problem --method lead --compressor identity --rounds 10 --goal gap=1e-12 >none.out
     is $? 1 status && said none.out "none of 2 trials reached f - f* <= 1e-12"
 }
 check "no trial reaches the gap: status 1" none
@@ -132,18 +132,18 @@ check "no trial reaches the gap: status 1" none
 network="--nodes 2 --topology star --problem mlp:hidden=3 --data sample:heart --compressor identity"
 improved() {
     set -- $network --method adam:step=0.001 --batch 16 --json
-    tune "$@" --trials 1 >start.json && said tune.err "the goal is --loss" "incomplete" && tune "$@" >end.json &&
+    tune "$@" --trials 1 >start.json && said tune.err "the goal is --goal loss" "incomplete" && tune "$@" >end.json &&
         below "$(best_of end rounds)" $(($(best_of start rounds) / 10))
 }
 check "a network without a goal gets one, and a better step size" improved
 check "a problem without L gets a step size" tune $network --problem mlp:hidden=3,loss=squares --method heavy-ball
-loss() { both loss $network --loss 0.5 --method adam && as_promised loss && below "$(json value <real.json)" 0.5; }
+loss() { both loss $network --goal loss=0.5 --method adam && as_promised loss && below "$(json value <real.json)" 0.5; }
 check "the printed command reaches a loss" loss
 accuracy() {
-    both right $network --accuracy 0.85 --method adam && as_promised right && below 0.85 "$(json accuracy <real.json)"
+    both right $network --goal accuracy=0.85 --method adam && as_promised right && below 0.85 "$(json accuracy <real.json)"
 }
 check "the printed command reaches an accuracy" accuracy
-game() { tune --nodes 4 --problem quadratic-game:dim=6 --gap 1e-6 --trials 5 >game.out && said game.out "|z - z*|"; }
+game() { tune --nodes 4 --problem quadratic-game:dim=6 --goal gap=1e-6 --trials 5 >game.out && said game.out "|z - z*|"; }
 check "a game by the distance to its solution" game
 
 # refuses TEXT OPTION...
@@ -154,10 +154,10 @@ refuses() {
     is $? 2 status && said tune.err "$text"
 }
 check "all trials are refused" refuses nids --method nids --compressor topk
-check "a gap without an optimum" refuses "is not known" --optimum none --gap 1e-3
-check "a gap below 0" refuses --gap --gap -1
-check "two goals" refuses "more than one goal" --gap 1 --loss 1
-check "an accuracy without classes" refuses "has no classes" --accuracy 0.5
+check "a gap without an optimum" refuses "is not known" --optimum none --goal gap=1e-3
+check "a gap below 0" refuses "--goal gap" --goal gap=-1
+check "two goals" refuses "more than one goal" --goal gap=1 --goal loss=1
+check "an accuracy without classes" refuses "has no classes" --goal accuracy=0.5
 check "two networks" refuses "expected only one of them" --links 1mbit,1ms
 check "a network without time" refuses "simulates no delay" --transport sim
 check "a real transport" refuses "expected sim" --transport tcp

@@ -56,7 +56,7 @@ const command_option compare_options[] = {
     OPTION_GROUP(GROUP_BYZANTINE),
     { "aggregator", OPTION_AGGREGATOR, "AGGREGATOR",
       "aggregator for the preceding --method, or for all if given first [mean]" },
-    { "byzantine", OPTION_BYZANTINE, "ATTACK@NODES", "simulate an attack by some nodes, as for p2popt run" },
+    { "attack", OPTION_BYZANTINE, "ATTACK@NODES", "simulate an attack by some nodes, as for p2popt run" },
     OPTION_GROUP(GROUP_OUTPUT),
     { "as", OPTION_AS, "TEXT", "name of the preceding --method in tables and plots [its specs]" },
     { "json", OPTION_JSON, NULL, "print only a JSON object on standard output" },

@@ -20,7 +20,7 @@ enum { LOCAL_STEPS_MAX = 1000000 };
 static bool
 describes_problem(const char *name)
 {
-    static const char *const names[] = { "label", "data",          "problem", "shard",  "rows",
+    static const char *const names[] = { "label", "data",          "problem", "shard",  "site-rows",
                                          "batch", "batch-shuffle", "dtype",   "optimum" };
 
     for (size_t i = 0; i < sizeof names / sizeof *names && name != NULL; i++)

@@ -218,13 +218,13 @@ static const command_option options[] = {
     { "generate", OPTION_GENERATE, "gauss|heavy|sparse|equal", "kind of vector to generate [gauss]" },
     { "dim", OPTION_DIM, "N", "number of entries in the generated vector [100000]" },
     { "problem", OPTION_PROBLEM, "PROBLEM", "use the gradient of this problem at its initial point" },
-    { "data", OPTION_DATA, "FILE", "data set for --problem; --node and --nodes select the shard" },
+    { "data", OPTION_DATA, "FILE", "data set for --problem; --rank and --nodes select the shard" },
     { "dtype", OPTION_DTYPE, "f32|f64", "element type [from the file, or f64]" },
     OPTION_GROUP("Measurement"),
     { "draws", OPTION_DRAWS, "N", "number of messages to average over for a randomised compressor [100]" },
     { "seconds", OPTION_SECONDS, "TIME", "duration of each speed measurement; 0 skips them [200ms]" },
     { "seed", OPTION_SEED, "S", "random seed [1]" },
-    { "node", OPTION_NODE, "I", "rank of the sender [0]" },
+    { "rank", OPTION_NODE, "I", "rank of the sender [0]" },
     { "nodes", OPTION_NODES, "N", "number of nodes [1]" },
     { "round", OPTION_ROUND, "K", "round of the first message [0]" },
     { "scale", OPTION_SCALE, "S", "per-round scale, for compressors that use one [max|x|; 1 for frames]" },
@@ -313,7 +313,7 @@ take(codec_args *a, int opt)
         a->source.seed = a->setting.env.seed = (uint64_t)integer("seed", 0, INT64_MAX);
         break;
     case OPTION_NODE:
-        a->source.node = a->setting.env.node = (uint32_t)integer("node", 0, UINT32_MAX - 1);
+        a->source.node = a->setting.env.node = (uint32_t)integer("rank", 0, UINT32_MAX - 1);
         break;
     case OPTION_NODES:
         a->source.nodes = a->setting.nodes = (size_t)integer("nodes", 1, UINT32_MAX - 1);

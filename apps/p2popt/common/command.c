@@ -77,24 +77,33 @@ fill_tables(const command *self, getopt_tables *tables)
     }
 }
 
-static int
-wrong_option(const command *self, const struct option *longs, const char *word)
+/* Exit unless the word is the full name of an option. With abbreviations, any new option could break a script. */
+static void
+check_long_option(const command *self, const struct option *longs, const char *word)
 {
-    const char *name = word + strspn(word, "-");
     p2p_suggestion best = { 0 };
+    const char *successor;
+    char name[64];
 
-    if (optopt >= FIRST_ROW)
-        return command_usage_error(self, "%s: the option takes no argument", word);
-    if (optopt != 0)
-        return command_usage_error(self, "-%c: no such option", optopt);
-    if (strcmp(name, "study") == 0 || strncmp(name, "study=", strlen("study=")) == 0)
-        return command_usage_error(self, "--study: 0.9.0 was the last release with federated regression; other runs "
-                                         "do not hide a site's data, see p2popt-security(7)");
+    snprintf(name, sizeof name, "%.*s", (int)strcspn(word + 2, "="), word + 2);
+    for (const struct option *o = longs; o->name != NULL; o++)
+        if (strcmp(name, o->name) == 0)
+            return;
+    if ((successor = option_successor(self->name, name)) != NULL)
+        exit(command_usage_error(self, "--%s: replaced by %s", name, successor));
+    for (const struct option *o = longs; o->name != NULL; o++) {
+        const char *former_name = p2p_swarm_former_name(o->name);
+
+        if (former_name != NULL && strcmp(name, former_name) == 0)
+            exit(command_usage_error(self, "--%s: replaced by --%s", name, o->name));
+        p2p_suggest(&best, name, strlen(name), o->name);
+    }
+    if (strcmp(name, "study") == 0)
+        exit(command_usage_error(self, "--study: 0.9.0 was the last release with federated regression; other runs "
+                                       "do not hide a site's data, see p2popt-security(7)"));
     if (strstr(name, "epoch") != NULL && command_row_named(self, "--rounds") != NULL)
-        return command_usage_error(self, "%s: no such option; --rounds sets the length of a run", word);
-    for (; longs->name != NULL; longs++)
-        p2p_suggest(&best, name, strcspn(name, "="), longs->name);
-    return command_usage_error(self, "%s: no such option%s", word, best.text);
+        exit(command_usage_error(self, "%s: no such option; --rounds sets the length of a run", word));
+    exit(command_usage_error(self, "%s: no such option%s", word, best.text));
 }
 
 /* The help wins over every mistake in the other options. Returns the code of its option, or 0. */
@@ -153,17 +162,20 @@ command_next_option(const command *self, int argc, char **argv)
     opterr = 0;
     if ((opt = getopt_long(argc, argv, tables.shorts, tables.longs, NULL)) == -1)
         return -1;
+    if (opt >= FIRST_ROW)
+        check_long_option(self, tables.longs, argv[optind - 1 - (optarg == argv[optind - 1])]);
+    if ((opt == '?' || opt == ':') && (optopt == 0 || optopt >= FIRST_ROW))
+        check_long_option(self, tables.longs, argv[optind - 1]);
+    if (opt == '?' && optopt >= FIRST_ROW)
+        exit(command_usage_error(self, "%s: the option takes no argument", argv[optind - 1]));
     if (opt == '?')
-        exit(wrong_option(self, tables.longs, argv[optind - 1]));
+        exit(command_usage_error(self, "-%c: no such option", optopt));
     if (opt == ':')
         exit(command_usage_error(self, "%s: the argument is missing", argv[optind - 1]));
     row = opt >= FIRST_ROW ? command_row(self, (size_t)(opt - FIRST_ROW))
                            : command_row_named(self, (char[]){ '-', (char)opt, '\0' });
     if (row->code == OPTION_HELP || row->code == OPTION_HELP_ALL || row->code == OPTION_VERSION)
         answer(self, row->code);
-    if (row->code == OPTION_PLUGIN && !plugin_is_loaded(optarg))
-        exit(
-            command_usage_error(self, "--plugin %s: this option has no abbreviation, because it loads code", optarg));
     if (strcmp(row->name, "topology") == 0)
         optarg = topology_word(optarg);
     assert(row->code < OPTION_CODES);

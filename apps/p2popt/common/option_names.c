@@ -6,24 +6,17 @@
 #include <stdio.h>
 #include <string.h>
 
-/*
- * The other names are those of PyTorch, Flower and the papers, which ALIASES in p2popt-list(1) lists, or former
- * names, which are in NEWS.
- */
+/* The other names are those of PyTorch, Flower and the papers, which ALIASES in p2popt-list(1) lists. */
 static const option_names table[] = {
     { "aggregator", 0, { "aggregation" } },
-    { "allow-disclosure", 0, { "allow-unmasked" } },
     { "bandwidth", 'b', { NULL } },
     { "batch", 0, { "batch-size" } },
-    { "byzantine", 0, { "attack" } },
     { "compressor", 'c', { "compression" } },
     { "data", 'd', { "dataset" } },
     { "force", 'f', { "overwrite" } },
     { "help", 'h', { NULL } },
     { "jobs", 'j', { NULL } },
-    { "key", 0, { "certificate" } },
     { "label", 0, { "target" } },
-    { "lr", 0, { "learning-rate", "step-size" } },
     { "method", 0, { "algorithm", "optimizer", "strategy" } },
     { "minimise", 0, { "minimize" } },
     { "model", 'm', { NULL } },
@@ -33,6 +26,7 @@ static const option_names table[] = {
     { "quiet", 'q', { NULL } },
     { "rounds", 'r', { "num-rounds", "max-iter" } },
     { "shard", 0, { "partition" } },
+    { "step", 0, { "lr", "learning-rate", "step-size" } },
     { "tolerance", 0, { "tol" } },
     { "topology", 't', { "graph" } },
     { "version", 'V', { NULL } },
@@ -41,15 +35,51 @@ static const option_names table[] = {
     { NULL, 0, { NULL } },
 };
 
+/* The options of 0.10.0 that no longer exist. The library has the former names of settings. */
+static const struct {
+    const char *command; /* NULL: any */
+    const char *name, *successor;
+} former_options[] = {
+    { "compress", "node", "--rank" },
+    { "invite", "name", "--site-name" },
+    { "join", "name", "--site-name" },
+    { "keygen", "name", "--site-name" },
+    { "node", "decimal", "csv:decimal=...:FILE" },
+    { "node", "delimiter", "csv:delimiter=...:FILE" },
+    { "node", "encoding", "csv:encoding=...:FILE" },
+    { "node", "header", "csv:header=...:FILE" },
+    { "plot", "label", "--legend" },
+    { "plot", "log", "--log-axes" },
+    { "topology", "byzantine", "--max-byzantine" },
+    { "topology", "largest", "--largest-component" },
+    { "tune", "accuracy", "--goal accuracy=X" },
+    { "tune", "gap", "--goal gap=X" },
+    { "tune", "loss", "--goal loss=X" },
+    { NULL, "allow-unmasked", "--allow-disclosure" },
+    { NULL, "byzantine", "--attack" },
+    { NULL, "certificate", "--key" },
+    { NULL, "resume-if-any", "--resume=auto" },
+    { NULL, "start", "--warm-start" },
+};
+
 option_names
 option_names_of(const char *name)
 {
-    const char *former_name = p2p_swarm_former_name(name);
     const option_names *row = table;
 
     while (row->name != NULL && strcmp(row->name, name) != 0)
         row++;
-    return former_name != NULL ? (option_names){ name, 0, { former_name } } : *row;
+    return *row;
+}
+
+const char *
+option_successor(const char *command_name, const char *name)
+{
+    for (size_t i = 0; i < sizeof former_options / sizeof *former_options; i++)
+        if (strcmp(name, former_options[i].name) == 0 &&
+            (former_options[i].command == NULL || strcmp(command_name, former_options[i].command) == 0))
+            return former_options[i].successor;
+    return NULL;
 }
 
 /*
@@ -92,13 +122,12 @@ with_options_of_node(void)
 }
 
 /*
- * The data reader's messages suggest data options. p2popt node takes some of these on its command line, while the
- * others belong in the configuration.
+ * The data reader's messages suggest data options. p2popt node has an option for na=, while those that all sites
+ * share belong in the configuration.
  */
 static void
 name_data_options(option_text *text)
 {
-    static const char *const own[] = { " na=", " delimiter=", " decimal=", " encoding=", " header=" };
     static const char *const shared[][2] = {
         { "=COLUMN", "data" },           { " missing=drop", "data" },    { " missing=mean", "data" },
         { " index=no", "data" },         { " scale=standard", "data" },  { " scale=none", "data" },
@@ -107,11 +136,7 @@ name_data_options(option_text *text)
     };
 
     replace_all(text, " na=auto/", " na=");
-    for (size_t i = 0; i < sizeof own / sizeof *own; i++)
-        for (char *at = text->s; (at = strstr(at, own[i])) != NULL && strlen(text->s) + 2 < sizeof text->s;) {
-            memmove(at + 3, at + 1, strlen(at));
-            at[1] = at[2] = '-';
-        }
+    replace_all(text, " na=", " --na=");
     for (size_t i = 0; i < sizeof shared / sizeof *shared; i++)
         if (strstr(text->s, shared[i][0]) != NULL) {
             snprintf(text->s + strlen(text->s), sizeof text->s - strlen(text->s),

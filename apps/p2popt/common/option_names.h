@@ -9,11 +9,14 @@ enum { OTHER_NAMES_MAX = 4 };
 typedef struct {
     const char *name;                       /* the long option */
     char letter;                            /* its short form; 0: none */
-    const char *other[OTHER_NAMES_MAX + 1]; /* its names in other tools or earlier releases. NULL ends the list */
+    const char *other[OTHER_NAMES_MAX + 1]; /* its names in other tools. NULL ends the list */
 } option_names;
 
 /** Returns the names of a long option. For most options, they are empty. */
 option_names option_names_of(const char *name);
+
+/** Returns what replaces this former option of a command, such as "--attack", or NULL. */
+const char *option_successor(const char *command_name, const char *name);
 
 typedef struct {
     char s[8192];

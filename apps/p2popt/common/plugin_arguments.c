@@ -29,12 +29,21 @@ path_of(const plugin *p)
     return p->word + strlen(JOINED);
 }
 
+static bool
+is_loaded(const char *argument)
+{
+    for (int i = 0; i < count; i++)
+        if (strcmp(plugins[i].argument, argument) == 0)
+            return true;
+    return false;
+}
+
 static p2p_status
 load(const char *argument)
 {
     plugin *p = &plugins[count];
 
-    if (plugin_is_loaded(argument))
+    if (is_loaded(argument))
         return P2P_OK;
     if (count == PLUGIN_WORDS)
         return p2p_fail(P2P_EINVAL, NAME " %s: expected at most %d plug-ins", argument, PLUGIN_WORDS);
@@ -62,15 +71,6 @@ plugin_load_all(const command *self, int argc, char **argv)
             P2P_TRY(load(argv[i]));
     }
     return P2P_OK;
-}
-
-bool
-plugin_is_loaded(const char *argument)
-{
-    for (int i = 0; i < count; i++)
-        if (strcmp(plugins[i].argument, argument) == 0)
-            return true;
-    return false;
 }
 
 bool

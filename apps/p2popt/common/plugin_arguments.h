@@ -19,9 +19,6 @@ enum { OPTION_PLUGIN = 1101, PLUGIN_WORDS = 16 };
 /** Load the file of each --plugin, if the command has this option. Errors of p2p_plugin_load. */
 p2p_status plugin_load_all(const command *self, int argc, char **argv);
 
-/** Returns true if plugin_load_all has loaded this argument. It does not know abbreviations of the option. */
-bool plugin_is_loaded(const char *argument);
-
 /** Returns true if the word could make a command load a plug-in. */
 bool plugin_is_option(const char *word);
 

@@ -1,4 +1,4 @@
-/* The checkpoint options and --start, which `p2popt run` shares with its nodes. */
+/* The checkpoint options and --warm-start, which `p2popt run` shares with its nodes. */
 #include "common/saving_arguments.h"
 
 #include "common/byte_digest.h"
@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const char *const resume_words[] = { [P2P_RESUME] = "--resume", [P2P_RESUME_IF_ANY] = "--resume-if-any" };
+static const char *const resume_words[] = { [P2P_RESUME] = "--resume", [P2P_RESUME_IF_ANY] = "--resume=auto" };
 
 bool
 saving_take(const command *self, saving_arguments *arguments, int opt, const char *argument)
@@ -24,10 +24,9 @@ saving_take(const command *self, saving_arguments *arguments, int opt, const cha
             arguments->every = UINT32_MAX;
         return true;
     case OPTION_RESUME:
-        arguments->resume = P2P_RESUME;
-        return true;
-    case OPTION_RESUME_IF_ANY:
-        arguments->resume = P2P_RESUME_IF_ANY;
+        if (argument != NULL && strcmp(argument, "auto") != 0)
+            exit(command_usage_error(self, "--resume=%s: expected --resume or --resume=auto", argument));
+        arguments->resume = argument != NULL ? P2P_RESUME_IF_ANY : P2P_RESUME;
         return true;
     case OPTION_START:
         arguments->start = argument;
@@ -140,7 +139,7 @@ int
 saving_words(const saving_arguments *arguments, char **argv, int n, char every[SAVING_TEXT])
 {
     if (arguments->start != NULL) {
-        argv[n++] = "--start";
+        argv[n++] = "--warm-start";
         argv[n++] = (char *)arguments->start;
     }
     if (arguments->folder == NULL)

@@ -1,20 +1,19 @@
-/* The checkpoint options and --start, which `p2popt run` shares with its nodes. */
+/* The checkpoint options and --warm-start, which `p2popt run` shares with its nodes. */
 #ifndef SAVING_ARGUMENTS_H
 #define SAVING_ARGUMENTS_H
 
 #include "common/command.h"
 
-enum { OPTION_CHECKPOINT = 600, OPTION_CHECKPOINT_EVERY, OPTION_RESUME, OPTION_RESUME_IF_ANY, OPTION_START };
+enum { OPTION_CHECKPOINT = 600, OPTION_CHECKPOINT_EVERY, OPTION_RESUME, OPTION_START };
 
 /* clang-format off */
 /** The first two rows continue the current group. */
 #define SAVING_OPTIONS \
     { "checkpoint", OPTION_CHECKPOINT, "DIR", "folder in which the state is saved, so that the run can be resumed" }, \
-    { "resume-if-any", OPTION_RESUME_IF_ANY, NULL, "resume if any node has checkpoints, otherwise start at round 0" }, \
+    { "resume", OPTION_RESUME, "[auto]", "resume from the latest round for which every node has a checkpoint; auto starts at round 0 if no node has one" }, \
     OPTION_GROUP(GROUP_FAILURES), \
-    { "checkpoint-every", OPTION_CHECKPOINT_EVERY, "N", "rounds between checkpoints; 0 saves only at the end [a tenth of the rounds, at most 1000]" }, \
-    { "resume", OPTION_RESUME, NULL, "resume from the latest round for which every node has a checkpoint" }
-#define START_OPTION { "start", OPTION_START, "MODEL", "use this model.json as the initial point; its columns and scaling may differ" }
+    { "checkpoint-every", OPTION_CHECKPOINT_EVERY, "N", "rounds between checkpoints; 0 saves only at the end [a tenth of the rounds, at most 1000]" }
+#define START_OPTION { "warm-start", OPTION_START, "MODEL", "use this model.json as the initial point; its columns and scaling may differ" }
 /* clang-format on */
 
 typedef struct {
@@ -36,7 +35,7 @@ void saving_record_result(const saving_arguments *arguments, const char *output,
 /** Returns true if the run resumes, and has written this file and model.json. A stale mark is deleted. */
 bool saving_claim_result(const saving_arguments *arguments, const char *output, const char *name);
 
-/** Read the model of --start, if there is one and it has not been read yet. It fails like p2p_model_read. */
+/** Read the model of --warm-start, if there is one and it has not been read yet. It fails like p2p_model_read. */
 p2p_status saving_read_start(saving_arguments *arguments);
 /** Copy the arguments to the config of a node, which borrows the model. It fails like p2p_model_read. */
 p2p_status saving_prepare(saving_arguments *arguments, p2p_node_config *config, p2p_table_config *table);

@@ -3,6 +3,7 @@
  */
 #include "common/swarm_arguments.h"
 
+#include "common/option_names.h"
 #include "common/plugin_arguments.h"
 
 #include <assert.h>
@@ -126,7 +127,8 @@ swarm_arguments_join(const command *own, const p2p_swarm *defaults)
     for (p2p_key_group group = 0; group < P2P_KEYS_UNLISTED; group++) {
         joined[n++] = (command_option)OPTION_GROUP(headings[group]);
         for (size_t i = 0; names[i][0] != '\0'; i++)
-            if (p2p_swarm_key_usage(i).group == group && !has_row(joined, names[i]))
+            if (p2p_swarm_key_usage(i).group == group && !has_row(joined, names[i]) &&
+                option_successor(own->name, names[i]) == NULL)
                 joined[n++] = completed((command_option)SWARM_KEY(names[i], p2p_swarm_key_usage(i).argument, NULL));
     }
     assert(n < MAX_ROWS);
@@ -151,9 +153,10 @@ swarm_arguments_take(const command *self, p2p_swarm *swarm, int opt, const char 
 {
     const char *name = swarm_arguments_key(opt), *shown = strlen(argument) < P2P_TEXT_MAX ? argument : "...";
 
-    if (strcmp(name, "rounds") == 0 && strcmp(argument, "never") == 0 && !has_row(self->options, "seats"))
+    if (strcmp(name, "rounds") == 0 && strcmp(argument, "unlimited") == 0 && !has_row(self->options, "max-nodes"))
         exit(command_usage_error(
-            self, "--rounds never: expected a number or auto; continuous mode is set up with p2popt init or invite"));
+            self,
+            "--rounds unlimited: expected a number or auto; continuous mode is set up with p2popt init or invite"));
     if (p2p_swarm_set(swarm, name, argument) != P2P_OK)
         exit(command_usage_error(self, "--%s %s: %s", name, shown, p2p_last_error()));
     given[opt - FIRST_KEY] = strcmp(argument, "auto") != 0;

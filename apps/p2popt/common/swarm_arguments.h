@@ -47,13 +47,14 @@ const char *const *swarm_arguments_all_given(const char *further);
 uint32_t swarm_arguments_rounds(const p2p_swarm *swarm);
 /** Only commands with this option can create a swarm with dynamic membership or in continuous mode. */
 #define SEATS_OPTION                                                                                                 \
-    SWARM_KEY("seats", "N", "maximum number of members; setting it lets new sites join while the swarm is running")
+    SWARM_KEY("max-nodes", "N",                                                                                      \
+              "maximum number of members; setting it lets new sites join while the swarm is running")
 
 /** Returns true if the swarm uses dynamic membership. */
 static inline bool
 swarm_has_seats(const p2p_swarm *swarm)
 {
-    return swarm != NULL && *p2p_swarm_get(swarm, "seats") != '0';
+    return swarm != NULL && *p2p_swarm_get(swarm, "max-nodes") != '0';
 }
 
 /** Returns true if the connections use CURVE, so that each node needs a key pair. */
@@ -86,7 +87,7 @@ swarm_read_members(const p2p_swarm *swarm, const char *description)
     return swarm_has_seats(swarm) && p2p_swarm_read(&present, description) == P2P_OK ? present : NULL;
 }
 
-/** Returns true in continuous mode (rounds: never). */
+/** Returns true in continuous mode (rounds: unlimited). */
 static inline bool
 swarm_is_service(const p2p_swarm *swarm)
 {

@@ -10,7 +10,7 @@
 #define GRANTS "p2popt run --nodes 8 --data sample:grants --problem logistic:lambda=0.01 --dtype f32"
 #define TO_THE_OPTIMUM GRANTS " --topology ring --tolerance 1e-8"
 #define COMPRESSED_RUN TO_THE_OPTIMUM " --method acold --compressor qinf:bits=4"
-#define UNDER_ATTACK GRANTS " --topology complete --tolerance 0 --rounds 200 --byzantine sign-flip@3"
+#define UNDER_ATTACK GRANTS " --topology complete --tolerance 0 --rounds 200 --attack sign-flip@3"
 #define SLOW_LINK "--transport sim:latency=20ms,bandwidth=1mbit"
 
 enum { UNCOMPRESSED, COMPRESSED, TREE, KILLED, ATTACKED, DEFENDED };

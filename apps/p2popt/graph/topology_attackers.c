@@ -1,4 +1,4 @@
-/* The Byzantine tolerance of a topology, for p2popt topology check --byzantine. */
+/* The Byzantine tolerance of a topology, for p2popt topology check --max-byzantine. */
 #include "graph/topology_attackers.h"
 #include "common/terminal.h"
 
@@ -150,7 +150,7 @@ p2p_status
 attackers_check(const p2p_topology *t, size_t attackers, bool *tolerates)
 {
     if (p2p_topology_traits(t) != 0)
-        return p2p_fail(P2P_ENOTSUP, "--byzantine: expected a topology that is the same in every round");
+        return p2p_fail(P2P_ENOTSUP, "--max-byzantine: expected a topology that is the same in every round");
     P2P_TRY(check_paths(t, attackers, tolerates));
     print_neighbourhoods(t, attackers);
     if (attackers_control(t, attackers) == P2P_OK)

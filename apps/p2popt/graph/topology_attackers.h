@@ -1,4 +1,4 @@
-/* The Byzantine tolerance of a topology, for p2popt topology check --byzantine. */
+/* The Byzantine tolerance of a topology, for p2popt topology check --max-byzantine. */
 #ifndef TOPOLOGY_ATTACKERS_H
 #define TOPOLOGY_ATTACKERS_H
 

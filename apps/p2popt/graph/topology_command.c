@@ -352,8 +352,8 @@ static const command_option options[] = {
     OPTION_GROUP("Graph"),
     { "seed", OPTION_SEED, "S", "make, describe, draw: seed of random graphs [1]" },
     { "mixing", OPTION_MIXING, "MIXING", "mixing weights, by name or as file:PATH [auto]" },
-    { "largest", OPTION_LARGEST, NULL, "convert, check: keep the largest component only" },
-    { "byzantine", OPTION_BYZANTINE, "F", "check: test whether the graph tolerates any F Byzantine nodes" },
+    { "largest-component", OPTION_LARGEST, NULL, "convert, check: keep the largest component only" },
+    { "max-byzantine", OPTION_BYZANTINE, "F", "check: test whether the graph tolerates any F Byzantine nodes" },
     OPTION_GROUP("Files"),
     { "format", OPTION_FORMAT, "edges|plain|dot|graphml|npy",
       "make, convert: output format [from the extension of FILE]" },
@@ -413,7 +413,7 @@ take(arguments *a, int opt)
         a->largest = true;
         break;
     case OPTION_BYZANTINE:
-        a->attackers = (size_t)command_integer(&topology_command, "byzantine", optarg, 1, ATTACKERS_MAX);
+        a->attackers = (size_t)command_integer(&topology_command, "max-byzantine", optarg, 1, ATTACKERS_MAX);
         break;
     case OPTION_FORMAT:
         a->format = (file_format)command_choice(&topology_command, opt, optarg);

@@ -100,6 +100,6 @@ const command join_command = {
     .run = run,
     .examples = { { "Join with your local data, after reviewing the settings", "p2popt join \"$TICKET\" mine.csv" },
                   { "Read the ticket from a file and join without prompting",
-                    "p2popt join - mine.csv --name bonn --yes --allow-disclosure <ticket.txt" } },
+                    "p2popt join - mine.csv --site-name bonn --yes --allow-disclosure <ticket.txt" } },
     .operands = "TICKET FILE",
 };

@@ -311,7 +311,7 @@ print_restart(site_meeting *self)
             fprintf(stderr, "%c%s", command_row_needs_argument(row) ? ' ' : '=', shell_quoted(argument).s);
     }
     plugin_print_options(stderr);
-    fputs(node->saving.folder != NULL ? " --resume-if-any\n" : "\n", stderr);
+    fputs(node->saving.folder != NULL ? " --resume=auto\n" : "\n", stderr);
 }
 
 /* The other sites have confirmed the members, so only a new meeting can replace one. */

@@ -22,7 +22,7 @@ enum {
 
 /* clang-format off */
 #define MEETING_OPTIONS(yes, json) \
-    { "name", OPTION_SITE_NAME, "NAME", "name of this site, used in logs and in the model [the host name]" }, \
+    { "site-name", OPTION_SITE_NAME, "NAME", "name of this site, used in logs and in the model [the host name]" }, \
     { "yes", OPTION_SITE_YES, NULL, yes }, \
     { "output", OPTION_SITE_OUTPUT, "DIR", "folder for the configuration, the key and the model [FILE-model, or site]" }, \
     { "key", OPTION_SITE_KEY, "FILE", "this site's key pair, from p2popt keygen [a new one]" }, \

@@ -45,7 +45,7 @@ run(int argc, char **argv)
     if (command_is_forced() + rotate + signing > 1)
         return command_usage_error(&keygen_command, "--force, --rotate and --signing are mutually exclusive");
     if (signing && name != NULL)
-        return command_usage_error(&keygen_command, "--signing: cannot be combined with --name");
+        return command_usage_error(&keygen_command, "--signing: cannot be combined with --site-name");
     path = argv[optind];
     if (*path == '\0')
         return command_usage_error(&keygen_command, "FILE is empty");
@@ -66,7 +66,7 @@ run(int argc, char **argv)
 
 static const command_option options[] = {
     OPTION_GROUP(GROUP_COMMON),
-    { "name", OPTION_META_NAME, "TEXT", "name of the site, for p2popt init --site [FILE without its folder]" },
+    { "site-name", OPTION_META_NAME, "TEXT", "name of the site, for p2popt init --site [FILE without its folder]" },
     { "rotate", OPTION_ROTATE, NULL, "replace the existing key pair, keeping the old one as FILE.old" },
     { "signing", OPTION_SIGNING, NULL, "only print the public signing key of FILE" },
     { "force", OPTION_FORCE, NULL, "overwrite existing files" },

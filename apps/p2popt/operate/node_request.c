@@ -24,11 +24,6 @@ const command_option node_options[] = {
     OPTION_GROUP("Reading the local data file"),
     { "na", OPTION_NODE_NA, "WORDS",
       "additional strings that mark a missing value, separated by /, as in -99/refused" },
-    { "delimiter", OPTION_NODE_DELIMITER, "comma|semicolon|tab|space", "column separator [detected]" },
-    { "decimal", OPTION_NODE_DECIMAL, "point|comma", "decimal mark [detected]" },
-    { "encoding", OPTION_NODE_ENCODING, "NAME",
-      "text encoding, such as utf-16 or windows-1252 [UTF-8, falling back to Latin-1]" },
-    { "header", OPTION_NODE_HEADER, "yes|no", "whether the first line contains the column names [detected]" },
     OPTION_GROUP(GROUP_METHOD),
     START_OPTION,
     SITE_OPTIONS,
@@ -43,7 +38,7 @@ const command_option node_options[] = {
     { "metrics-listen", OPTION_NODE_METRICS_LISTEN, "[ADDRESS:]PORT",
       "serve Prometheus metrics at this address [host 127.0.0.1]" },
     OPTION_GROUP(GROUP_BYZANTINE),
-    { "byzantine", OPTION_NODE_BYZANTINE, "ATTACK[@NODES]",
+    { "attack", OPTION_NODE_BYZANTINE, "ATTACK[@NODES]",
       "for testing: make this node, or the listed nodes, attack the others" },
     OPTION_GROUP(GROUP_OUTPUT),
     FORCE_OPTION,
@@ -109,17 +104,14 @@ node_request_init(node_request *self)
 
 /* The words of --na add to those that the reader knows. */
 static void
-take_reading(node_request *self, const command *cmd, int opt, const char *argument)
+take_missing_words(node_request *self, const command *cmd, const char *argument)
 {
-    const char *name = command_row_of(cmd, opt)->name;
     const size_t used = strlen(self->reading), space = sizeof self->reading - used;
 
-    if (opt != OPTION_NODE_NA && opt != OPTION_NODE_ENCODING)
-        command_choice(cmd, opt, argument);
-    if (strpbrk(argument, ",:") != NULL || (size_t)snprintf(self->reading + used, space, ",%s=%s%s", name,
-                                                            opt == OPTION_NODE_NA ? "auto/" : "", argument) >= space)
-        exit(command_usage_error(cmd, "--%s %.60s: expected short words separated by /, without commas or colons",
-                                 name, argument));
+    if (strpbrk(argument, ",:") != NULL ||
+        (size_t)snprintf(self->reading + used, space, ",na=auto/%s", argument) >= space)
+        exit(command_usage_error(cmd, "--na %.60s: expected short words separated by /, without commas or colons",
+                                 argument));
 }
 
 bool
@@ -136,11 +128,7 @@ node_request_take(node_request *self, const command *cmd, int opt, const char *a
         self->rank = (size_t)command_integer(cmd, "rank", argument, 0, UINT32_MAX);
         return true;
     case OPTION_NODE_NA:
-    case OPTION_NODE_DELIMITER:
-    case OPTION_NODE_DECIMAL:
-    case OPTION_NODE_ENCODING:
-    case OPTION_NODE_HEADER:
-        take_reading(self, cmd, opt, argument);
+        take_missing_words(self, cmd, argument);
         return true;
     case OPTION_NODE_WEB:
         web_page_want(&self->page, cmd, argument);

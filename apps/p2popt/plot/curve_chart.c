@@ -199,7 +199,7 @@ check_points(const plot_chart *chart)
                     s->label, hidden, s->count);
     }
     return shown > 0 ? P2P_OK
-                     : p2p_fail(P2P_EINVAL, "no point can be drawn: expected positive values, or --log none");
+                     : p2p_fail(P2P_EINVAL, "no point can be drawn: expected positive values, or --log-axes none");
 }
 
 p2p_status

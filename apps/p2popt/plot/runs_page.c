@@ -66,7 +66,7 @@ add_runs(json_t *list, const curve_set *set, run_list runs)
         return p2p_fail(P2P_EINVAL, "--web: the input has %s: expected runs",
                         set->count == 0 ? "no curves" : "compressors");
     if (runs.label_count > 0 && runs.label_count != labels_before(set, set->count))
-        return p2p_fail(P2P_EINVAL, "--label: found %zu labels: expected %zu, one for each curve", runs.label_count,
+        return p2p_fail(P2P_EINVAL, "--legend: found %zu labels: expected %zu, one for each curve", runs.label_count,
                         labels_before(set, set->count));
     for (size_t i = 0; i < set->count; i++) {
         const char *label =

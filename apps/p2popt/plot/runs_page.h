@@ -7,7 +7,7 @@
 typedef struct {
     const char *const *paths; /* output folders, .jsonl files, or tables of sweep */
     size_t count;
-    const char *const *labels; /* one for each curve, as for plot --label */
+    const char *const *labels; /* one for each curve, as for plot --legend */
     size_t label_count;        /* 0: the paths are the labels */
 } run_list;
 

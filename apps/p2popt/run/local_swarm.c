@@ -213,7 +213,7 @@ write_words(node_words *w, const child *c, const int *fds)
         w->argv[n++] = w->certificate;
     }
     if (self->byzantine != NULL) {
-        w->argv[n++] = "--byzantine";
+        w->argv[n++] = "--attack";
         w->argv[n++] = (char *)self->byzantine;
     }
     if (fds[LISTEN_FD] >= 0) {

@@ -224,7 +224,8 @@ run(int argc, char **argv)
 
 static const command_option options[] = {
     OPTION_GROUP(GROUP_COMMON),
-    { "model", OPTION_MODEL, "FILE", "model.json written by p2popt run, node or solve, or its folder (required)" },
+    { "model", OPTION_MODEL, "FILE",
+      "model.json written by p2popt run, node or reference, or its folder (required)" },
     { "output", OPTION_OUTPUT, "FILE", "CSV file for the predictions [standard output]" },
     FORCE_OPTION,
     { "json", OPTION_JSON, NULL, "print one JSON object" },

@@ -16,9 +16,7 @@
 enum {
     OPTION_NODES = 256,
     OPTION_LINKS,
-    OPTION_GAP,
-    OPTION_LOSS,
-    OPTION_ACCURACY,
+    OPTION_GOAL,
     OPTION_MINIMISE,
     OPTION_SECONDS,
     OPTION_TRIALS,
@@ -41,11 +39,9 @@ static const command_option options[] = {
     SWARM_KEY("compressor", "COMPRESSOR",
               "compressor to try; may be repeated [the compressors that suit each method]"),
     SWARM_KEY("topology", "TOPOLOGY", "communication graph [chosen for each method]"),
-    { "gap", OPTION_GAP, "X",
-      "goal: reach this suboptimality, optimality measure of a variational inequality, or consensus distance" },
-    { "loss", OPTION_LOSS, "X", "goal: reach this objective value" },
-    { "accuracy", OPTION_ACCURACY, "X",
-      "goal: reach this accuracy (0 to 1), on the validation data if there is any" },
+    { "goal", OPTION_GOAL, "MEASURE=X",
+      "gap=X: reach this suboptimality, optimality measure of a variational inequality, or consensus distance; "
+      "loss=X: this objective value; accuracy=X: this accuracy (0 to 1), on the validation data if there is any" },
     SWARM_KEY("tolerance", NULL,
               "goal: the nodes stop by themselves at this tolerance [as in run; without convergence checks, the goal "
               "is the gap that run reaches]"),
@@ -56,7 +52,7 @@ static const command_option options[] = {
     { "trials", OPTION_TRIALS, "N", "maximum number of trials on one network [1000]" },
     { "optimum", OPTION_OPTIMUM, "auto|solve|none|FILE", "source of the minimiser [auto]" },
     OPTION_GROUP(GROUP_BYZANTINE),
-    { "byzantine", OPTION_BYZANTINE, "ATTACK@NODES", "attack to apply in every trial, such as alie@3" },
+    { "attack", OPTION_BYZANTINE, "ATTACK@NODES", "attack to apply in every trial, such as alie@3" },
     OPTION_GROUP(GROUP_NETWORK),
     { "transport", OPTION_TRANSPORT, "TRANSPORT", "simulated network instead of --links, such as sim:cpu=1,slow=10" },
     OPTION_GROUP(GROUP_OUTPUT),
@@ -100,10 +96,32 @@ static void
 set_goal(tune_request *request, goal_kind goal, double target)
 {
     if (request->goal != GOAL_NONE && request->goal != goal)
-        exit(command_usage_error(&self,
-                                 "more than one goal: expected one of --gap, --tolerance, --loss and --accuracy"));
+        exit(command_usage_error(&self, "more than one goal: expected one --goal or --tolerance"));
     request->goal = goal;
     request->target = target;
+}
+
+static void
+take_goal(tune_request *request, const char *argument)
+{
+    static const struct {
+        const char *prefix, *option;
+        goal_kind kind;
+        double low, high;
+    } goals[] = { { "gap=", "goal gap", GOAL_GAP, 1e-300, 1e300 },
+                  { "loss=", "goal loss", GOAL_LOSS, -1e300, 1e300 },
+                  { "accuracy=", "goal accuracy", GOAL_ACCURACY, 0, 1 } };
+
+    for (size_t i = 0; i < sizeof goals / sizeof *goals; i++) {
+        const size_t length = strlen(goals[i].prefix);
+
+        if (strncmp(argument, goals[i].prefix, length) == 0) {
+            set_goal(request, goals[i].kind,
+                     command_number(&self, goals[i].option, argument + length, goals[i].low, goals[i].high));
+            return;
+        }
+    }
+    exit(command_usage_error(&self, "--goal %s: expected gap=X, loss=X or accuracy=X", argument));
 }
 
 static void
@@ -126,12 +144,8 @@ take_key(tune_request *request, int opt, const char *argument)
 static void
 take_search_option(tune_request *request, int opt)
 {
-    if (opt == OPTION_GAP)
-        set_goal(request, GOAL_GAP, command_number(&self, "gap", optarg, 1e-300, 1e300));
-    else if (opt == OPTION_LOSS)
-        set_goal(request, GOAL_LOSS, command_number(&self, "loss", optarg, -1e300, 1e300));
-    else if (opt == OPTION_ACCURACY)
-        set_goal(request, GOAL_ACCURACY, command_number(&self, "accuracy", optarg, 0, 1));
+    if (opt == OPTION_GOAL)
+        take_goal(request, optarg);
     else if (opt == OPTION_SECONDS)
         request->seconds = command_quantity(&self, "seconds", P2P_TIME, optarg, 0.01, 14 * 86400);
     else if (opt == OPTION_TRIALS)

@@ -92,8 +92,8 @@ prepare_gap(tune_goal *self, const tune_request *request)
         !isnan(p2p_objective_optimum(self->objective)) || self->average || local_objective_is_game(self->objective);
 
     if (!known && self->kind == GOAL_GAP)
-        return p2p_fail(P2P_ENOTSUP,
-                        "--gap: the optimum of the problem is not known: use --loss, --accuracy or --optimum FILE");
+        return p2p_fail(P2P_ENOTSUP, "--goal gap: the optimum of the problem is not known: use --goal loss, --goal "
+                                     "accuracy or --optimum FILE");
     if (known && self->kind == GOAL_NONE) {
         self->kind = GOAL_GAP;
         self->target = 1e-6;
@@ -113,7 +113,7 @@ measure_start(tune_goal *self)
     if (st == P2P_OK && self->kind == GOAL_NONE)
         st = p2p_objective_value(self->objective, x, &self->initial);
     if (st == P2P_OK && self->kind == GOAL_ACCURACY && isnan(accuracy_at(self, x)))
-        st = p2p_fail(P2P_EINVAL, "--accuracy: problem %s has no classes: use --gap or --loss",
+        st = p2p_fail(P2P_EINVAL, "--goal accuracy: problem %s has no classes: use --goal gap or --goal loss",
                       p2p_problem_spec(self->first));
     free(x);
     return st;
@@ -131,10 +131,11 @@ tune_goal_open(tune_goal *self, tune_request *request)
         (self->average || local_objective_is_game(self->objective)))
         return p2p_fail(
             P2P_EINVAL,
-            "problem %s is a variational inequality or an average: expected the goal --gap or --tolerance",
+            "problem %s is a variational inequality or an average: expected the goal --goal gap or --tolerance",
             p2p_problem_spec(self->first));
     if (self->kind == GOAL_TOLERANCE && (p2p_problem_flags(self->first) & P2P_PROBLEM_NETWORK))
-        return p2p_fail(P2P_EINVAL, "--tolerance: a neural network has no error bound: use --loss or --accuracy");
+        return p2p_fail(P2P_EINVAL,
+                        "--tolerance: a neural network has no error bound: use --goal loss or --goal accuracy");
     if (self->kind == GOAL_NONE || self->kind == GOAL_GAP)
         P2P_TRY(prepare_gap(self, request));
     return measure_start(self);

@@ -186,7 +186,7 @@ print_command(const tuner *search)
         print_option(key, json_string_value(value));
     }
     if (search->request->byzantine != NULL && !sites)
-        print_option("byzantine", search->request->byzantine);
+        print_option("attack", search->request->byzantine);
     putchar('\n');
     json_decref(keys);
 }

@@ -116,7 +116,7 @@ find_goal(void *user, const tune_choice *choice)
     goal->target = trial->measure + 0.05 * (goal->initial - trial->measure);
     self->count = 0;
     progress_clear();
-    fprintf(stderr, "p2popt tune: notice: the goal is --loss %g, 95 %% of the decrease in %u rounds of %s\n",
+    fprintf(stderr, "p2popt tune: notice: the goal is --goal loss=%g, 95 %% of the decrease in %u rounds of %s\n",
             goal->target, trial->rounds, choice->method.s);
 }
 
@@ -133,7 +133,7 @@ relax_default_gap(tuner *self, tune_trial *trial)
         self->goal.max_gap_of_mean = fmax((1 + min_gain) * trial->gap_of_mean, self->goal.target);
         self->goal.target = (1 + min_gain) * trial->measure;
         progress_clear();
-        fprintf(stderr, "p2popt tune: notice: the goal is --gap %g, which %s reaches in %u rounds%s\n",
+        fprintf(stderr, "p2popt tune: notice: the goal is --goal gap=%g, which %s reaches in %u rounds%s\n",
                 self->goal.target, trial->choice.method.s, trial->rounds,
                 trial->end == TRIAL_TIME ? ". Increase --seconds to let that trial finish" : "");
         trial->end = TRIAL_REACHED;

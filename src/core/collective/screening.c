@@ -147,7 +147,7 @@ check_owners(const p2pi_screening *self, p2p_view own, size_t count)
             return p2p_fail(P2P_ENOTSUP,
                             "`max-byzantine` cannot protect this variational inequality: only %zu of %zu operators "
                             "%s entry %zu, so the other nodes cannot verify it; remove `max-byzantine`, or set "
-                            "`own-entries` to allow to accept the risk",
+                            "`allow-unprotected-variables` to yes to accept the risk",
                             owners, count, owners > 1 ? "have" : "has", k);
     }
     return P2P_OK;

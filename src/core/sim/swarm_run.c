@@ -259,7 +259,7 @@ refuse_open_swarm(const p2p_swarm *swarm)
     if (swarm->values.seats == 0 && !swarm->values.is_service)
         return P2P_OK;
     return p2p_fail(P2P_ENOTSUP, "%s: expected nodes that are started one by one, by p2p_node_new",
-                    swarm->values.seats > 0 ? "`seats`" : "`rounds` never");
+                    swarm->values.seats > 0 ? "`max-nodes`" : "`rounds` unlimited");
 }
 
 /* All nodes get the same config, so these members would have no effect. */

@@ -66,9 +66,10 @@ p2pi_layer_overrides_check(const char *value)
 
     while (next_override(&rest, pattern, spec)) {
         if (pattern[0] == '\0' || spec[0] == '\0')
-            return p2p_fail(P2P_EINVAL,
-                            "setting layer \"%.80s\": expected LAYER=SPEC;.., such as W1=topk:k=1%%;b*=identity",
-                            value);
+            return p2p_fail(
+                P2P_EINVAL,
+                "setting layer-compressors \"%.80s\": expected LAYER=SPEC;.., such as W1=topk:k=1%%;b*=identity",
+                value);
         P2P_TRY(p2pi_compressor_parse(spec, &(p2p_spec){ 0 }));
     }
     return P2P_OK;
@@ -86,7 +87,8 @@ no_such_layer(const char *pattern, const p2p_layer *layers, size_t count)
             p2pi_text_append(names, sizeof names, "%s%s", i > 0 ? ", " : "", i < SHOWN ? layers[i].name : "...");
         p2p_suggest(&best, pattern, strlen(pattern), layers[i].name);
     }
-    return p2p_fail(P2P_EINVAL, "setting layer \"%.80s\": the problem has no such layer: expected one of %s%s",
+    return p2p_fail(P2P_EINVAL,
+                    "setting layer-compressors \"%.80s\": the problem has no such layer: expected one of %s%s",
                     pattern, names, best.text);
 }
 
@@ -129,7 +131,8 @@ p2pi_granular_compressor(const p2pi_description *v, const p2p_problem *problem, 
             return p2p_fail(P2P_EINVAL, "settings layer and chunk-size=%lld cannot be combined: expected one of them",
                             (long long)v->chunk_size);
         if (entries > 0)
-            return p2p_fail(P2P_EINVAL, "setting layer cannot be combined with granularity %s, which joins layers",
+            return p2p_fail(P2P_EINVAL,
+                            "setting layer-compressors cannot be combined with granularity %s, which joins layers",
                             by);
         P2P_TRY(p2pi_layer_patterns_check(v->layer.s, layers, count));
         p2pi_text_append(text, P2PI_SPEC_MAX, "layers(%s,others=(%s))", c, v->layer.s);

@@ -1,4 +1,4 @@
-/* The `max-byzantine` and `rows` settings: the defaults that they imply, their validation, and the site weights. */
+/* The `max-byzantine` and `site-rows` settings: their implied defaults, their validation, and the site weights. */
 #include "core/swarm/max_byzantine.h"
 
 #include "core/aggregate/aggregator_family.h"
@@ -89,17 +89,18 @@ p2pi_site_rows_parse(const char *text, double *rows, size_t cap, size_t *count)
 
     *count = 0;
     if (strlen(text) >= P2P_TEXT_MAX)
-        return p2p_fail(P2P_EINVAL,
-                        "rows has %zu characters: expected at most %d. Without rows, the weights follow the shards "
-                        "of a common file, or are equal",
-                        strlen(text), P2P_TEXT_MAX - 1);
+        return p2p_fail(
+            P2P_EINVAL,
+            "site-rows has %zu characters: expected at most %d. Without it, the weights follow the shards "
+            "of a common file, or are equal",
+            strlen(text), P2P_TEXT_MAX - 1);
     for (const char *at = text; *text != '\0'; at = end + 1) {
         const long long number = strtoll(at, &end, 10);
 
         if (number < 1 || number > site_rows_max || (*end != ',' && *end != '\0'))
             return p2p_fail(
                 P2P_EINVAL,
-                "rows: entry %zu is \"%.*s\": expected a positive integer for each node, as in 2000,600,300",
+                "site-rows: entry %zu is \"%.*s\": expected a positive integer for each node, as in 2000,600,300",
                 *count + 1, (int)strcspn(at, ","), at);
         if (++*count <= cap)
             rows[*count - 1] = (double)number;
@@ -118,12 +119,11 @@ check_rows(const p2pi_description *v, size_t nodes, double *rows)
     if (count == 0)
         return P2P_OK;
     if (v->max_byzantine == 0)
-        return p2p_fail(
-            P2P_EINVAL,
-            "rows has no effect with `max-byzantine` 0: expected `max-byzantine` of at least 1, or no rows");
-    return count == nodes
-               ? P2P_OK
-               : p2p_fail(P2P_EINVAL, "rows has %zu numbers: expected one for each of the %zu nodes", count, nodes);
+        return p2p_fail(P2P_EINVAL, "site-rows has no effect with `max-byzantine` 0: expected `max-byzantine` of at "
+                                    "least 1, or no site-rows");
+    return count == nodes ? P2P_OK
+                          : p2p_fail(P2P_EINVAL, "site-rows has %zu numbers: expected one for each of the %zu nodes",
+                                     count, nodes);
 }
 
 /*
@@ -221,13 +221,13 @@ check_aggregator(const p2pi_description *v, size_t neighbours)
 p2p_status
 p2pi_max_byzantine_check(const p2pi_description *v, const p2p_topology *graph, bool names_method, const char **key)
 {
-    *key = "rows";
+    *key = "site-rows";
     P2P_TRY(check_rows(v, p2p_topology_size(graph), NULL));
     *key = "max-byzantine";
     if (v->max_byzantine == 0 && v->allows_own_entries) {
-        *key = "own-entries";
-        return p2p_fail(P2P_EINVAL,
-                        "own-entries has no effect with `max-byzantine` 0: expected `max-byzantine` of at least 1");
+        *key = "allow-unprotected-variables";
+        return p2p_fail(P2P_EINVAL, "allow-unprotected-variables has no effect with `max-byzantine` 0: expected "
+                                    "`max-byzantine` of at least 1");
     }
     if (v->max_byzantine == 0)
         return P2P_OK;

@@ -1,4 +1,4 @@
-/* The `max-byzantine` and `rows` settings: the defaults that they imply, their validation, and the site weights. */
+/* The `max-byzantine` and `site-rows` settings: their implied defaults, their validation, and the site weights. */
 #ifndef P2PI_MAX_BYZANTINE_H
 #define P2PI_MAX_BYZANTINE_H
 
@@ -32,7 +32,7 @@ p2p_status p2pi_max_byzantine_refuse_game(const p2pi_description *values, bool n
 p2p_status p2pi_max_byzantine_check_degree(const p2pi_description *values, const p2p_topology *graph);
 
 /**
- * Returns P2P_EINVAL if the graph, the aggregator or `rows` is incompatible with max-byzantine, and sets *key to the
+ * Returns P2P_EINVAL if the graph, the aggregator or `site-rows` conflicts with max-byzantine, and sets *key to the
  * offending setting. The degree is not checked if a method is named explicitly.
  */
 p2p_status p2pi_max_byzantine_check(const p2pi_description *values, const p2p_topology *graph, bool names_method,
@@ -46,7 +46,7 @@ p2p_status p2pi_max_byzantine_protects(const p2pi_description *values, const p2p
 p2p_status p2pi_max_byzantine_check_server(const p2pi_description *values);
 
 /**
- * Parse a value of the `rows` setting. P2P_EINVAL.
+ * Parse a value of the `site-rows` setting. P2P_EINVAL.
  *
  * @param rows  gets the first `cap` numbers.
  * @param count gets the total count.

@@ -186,7 +186,7 @@ p2p_swarm_set_admitter(p2p_swarm *self, const char *signing_key)
         return p2p_fail(P2P_EINVAL, "admitter \"%.80s\": expected a signing key, 40 characters of Z85", signing_key);
     randombytes_buf(name, sizeof name);
     snprintf(value.s, sizeof value.s, "%s %08x%08x%08x", signing_key, name[0], name[1], name[2]);
-    return p2p_swarm_set(self, "admitter", value.s);
+    return p2p_swarm_set(self, "admission-key", value.s);
 }
 
 /* Another process may have signed peer records since the configuration was read. */
@@ -199,7 +199,7 @@ prepare_signing(p2p_swarm *swarm, const p2p_identity *admitter)
         return p2pi_fail_null("seats");
     if (swarm->values.seats == 0)
         return p2p_fail(P2P_EINVAL,
-                        "the swarm has no `seats`, so its members are fixed: a new site needs a new swarm");
+                        "the swarm has no `max-nodes`, so its members are fixed: a new site needs a new swarm");
     P2P_TRY(p2p_identity_signing_key(admitter, key));
     if (strncmp(key, swarm->values.admitter.s, KEY_TEXT) != 0)
         return p2p_fail(P2P_EREFUSED, "key %.40s cannot admit members: expected the key of the inviting site",

@@ -5,7 +5,7 @@
  *     SIGNATURE SEAT SERIAL KEY SIGNING-KEY ENDPOINT NAME
  *     SIGNATURE SEAT SERIAL                                    (the seat is empty)
  *
- * The signature also covers the `admitter` setting, whose random part identifies the swarm. The record with the
+ * The signature also covers the `admission-key` setting, whose random part identifies the swarm. The record with the
  * highest serial number wins for each seat, so the order of arrival does not matter.
  */
 #ifndef P2PI_SEATS_H

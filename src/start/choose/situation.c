@@ -191,7 +191,7 @@ static void
 add_keys(p2pi_situation *self, const p2p_swarm *swarm)
 {
     const double batch = (double)swarm->values.batch;
-    const bool whole = !differs(swarm, "granularity", "model") && !differs(swarm, "layer", "") &&
+    const bool whole = !differs(swarm, "granularity", "model") && !differs(swarm, "layer-compressors", "") &&
                        !differs(swarm, "chunk-size", "auto");
     const bool has_compressor = p2pi_situation_is_given(self, "compressor");
 

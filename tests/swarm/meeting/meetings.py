@@ -91,10 +91,10 @@ class Site:
 
     def invite(self, *words, **options):
         words = ("invite", "--nodes", "3", "t.csv", "--label", "y", *AGREES, *words)
-        self.start(*words, "--name", self.name, "--host", self.host, **options)
+        self.start(*words, "--site-name", self.name, "--host", self.host, **options)
 
     def join(self, ticket, *words, **options):
-        self.start("join", ticket, "t.csv", "--name", self.name, "--host", self.host, *words, **options)
+        self.start("join", ticket, "t.csv", "--site-name", self.name, "--host", self.host, *words, **options)
 
     def kill(self):
         if self.process:

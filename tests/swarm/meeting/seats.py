@@ -1,6 +1,6 @@
 """Swarms with dynamic membership, as real processes. Usage: seats.py FUNCTION [ARGUMENT]...; see ../seats.sh.
 
---seats N reserves N ranks, which sites can take and leave while the swarm runs. Site s0 founds the swarm and admits the
+--max-nodes N reserves N ranks, which sites can take and leave while the swarm runs. Site s0 founds the swarm and admits the
 others with tickets. The sites fit a ridge regression, and after each change their models must solve the normal
 equations of the current members' rows. SIGHUP makes a node read its table again.
 """
@@ -28,10 +28,10 @@ PENALTY = 0.1
 HOST = f"127.253.{os.getpid() // 256 % 256}.{os.getpid() % 256}"
 PROBLEM = ["--problem", f"ridge:lambda={PENALTY},intercept=no", "--data", "csv:label=y,scale=none:t.csv"]
 # An early timeout is harmless: the site returns, and the tests wait for the optimum.
-SERVICE = ["--rounds", "never", "--round-timeout", "1s"]
+SERVICE = ["--rounds", "unlimited", "--round-timeout", "1s"]
 CONSENT = ["--yes", "--allow-disclosure"]
 CHECKPOINT = ["--checkpoint", "saved"]
-RESUME = [*CHECKPOINT, "--resume-if-any"]  # as in p2popt@.service
+RESUME = [*CHECKPOINT, "--resume=auto"]  # as in p2popt@.service
 ROOT, SITES = pathlib.Path(tempfile.mkdtemp(dir=".")).resolve(), []
 
 
@@ -98,7 +98,7 @@ class Site:
         return until(lambda: re.findall(r"^p2popt1\w+$", self.log(role), re.M)[number:])[0]
 
     def join(self, ticket, host=HOST, options=()):
-        self.start("join", ticket, "t.csv", "--name", self.name, "--host", host, "--output", "m", *CONSENT, *options)
+        self.start("join", ticket, "t.csv", "--site-name", self.name, "--host", host, "--output", "m", *CONSENT, *options)
 
     def admit(self, guest, host=HOST, options=()):
         """Invite the guest into the running swarm. With host="nat", the guest accepts no connections."""
@@ -132,7 +132,7 @@ class Site:
 def start_swarm(count, *options, each=()):
     """Start the sites s0, s1, ... and return them. s0 invites with `options`, and all get the options in `each`."""
     first, *others = sites = [Site(f"s{rank}", 60 + 20 * rank) for rank in range(count)]
-    words = "--nodes", str(count), "--name", "s0", "--host", HOST, "--output", "m"
+    words = "--nodes", str(count), "--site-name", "s0", "--host", HOST, "--output", "m"
     first.start("invite", *words, *PROBLEM, *CONSENT, *options, *each)
     for number, site in enumerate(others):
         site.join(first.ticket(number), options=each)
@@ -171,7 +171,7 @@ def reach_optimum(sites):
 
 def growth():
     """Site 4 is behind NAT, site 5 has 25 times the curvature, and site 6 has 30 times the rows."""
-    sites = start_swarm(3, "--seats", "16", *SERVICE)
+    sites = start_swarm(3, "--max-nodes", "16", *SERVICE)
     founders = [site.processes["node"] for site in sites]
     reach_optimum(sites)
     assert sites[0].model()["check"]["outcome"] == "converged" and sites[0].model()["check"]["time"]
@@ -195,7 +195,7 @@ def growth():
 
 def founders():
     """A finite run with 3 of 40 seats taken must not treat the empty seats as failed sites."""
-    sites = start_swarm(3, "--seats", "40", "--tolerance", "1e-14")
+    sites = start_swarm(3, "--max-nodes", "40", "--tolerance", "1e-14")
     assert [site.ends() for site in sites] == [0, 0, 0]
     for site in sites:
         assert has_optimum(site, sites) and len(site.model()["sites"]) == 3 and "members: 0-2" in site.log()
@@ -205,7 +205,7 @@ def founders():
 
 def status():
     """`p2popt status` counts the members rather than the 8 seats."""
-    first, second = sites = start_swarm(2, "--seats", "8", "--rounds", "never")
+    first, second = sites = start_swarm(2, "--max-nodes", "8", "--rounds", "unlimited")
     reach_optimum(sites)
     until(lambda: "swarm: 2 of 2 nodes reachable" in first.run("status", "m/control")[1])
     first.admit(Site("s2"))
@@ -226,7 +226,7 @@ def failed_sites():
             (other.folder / "m/model.json").unlink()
         reach_optimum(sites)
 
-    first, second = sites = start_swarm(2, "--seats", "8", "--rounds", "never")
+    first, second = sites = start_swarm(2, "--max-nodes", "8", "--rounds", "unlimited")
     reach_optimum(sites)
     sites.append(late := Site("s2"))
     first.admit(late)
@@ -244,7 +244,7 @@ def failed_sites():
 
 def hangup_while_reading():
     """The node reads its old rows from a pipe, while the new table replaces this pipe."""
-    first, second = sites = start_swarm(2, "--seats", "4", *SERVICE)
+    first, second = sites = start_swarm(2, "--max-nodes", "4", *SERVICE)
     node, table = second.processes["node"], second.folder / "t.csv"
     reach_optimum(sites)
     old_rows = table.read_text()
@@ -263,7 +263,7 @@ def hangup_while_reading():
 
 def last_member():
     """The only remaining member still fits its rows. Its new table comes through a pipe, so a second read would hang."""
-    first, _ = sites = start_swarm(2, "--seats", "4", *SERVICE)
+    first, _ = sites = start_swarm(2, "--max-nodes", "4", *SERVICE)
     reach_optimum(sites)
     assert first.run("admit", "m", "--remove", "s1")[0] == 0
     reach_optimum([first])
@@ -309,7 +309,7 @@ def hangup_under_a_manager():
     os.environ["NOTIFY_SOCKET"] = f"@{HOST}"
     listener = threading.Thread(target=lambda: notices.extend(iter(lambda: manager.recv(1024), b"")), daemon=True)
     listener.start()
-    _, second = sites = start_swarm(2, "--seats", "4", *SERVICE)
+    _, second = sites = start_swarm(2, "--max-nodes", "4", *SERVICE)
     reach_optimum(sites)
     second.write(count=150)
     second.signal(signal.SIGHUP)
@@ -321,7 +321,7 @@ def hangup_under_a_manager():
 
 def hangup_after_termination():
     """Both signals are pending when the process continues. Linux then calls the handler of SIGTERM first."""
-    _, second = sites = start_swarm(2, "--seats", "4", *SERVICE)
+    _, second = sites = start_swarm(2, "--max-nodes", "4", *SERVICE)
     reach_optimum(sites)
     second.signal(signal.SIGSTOP)
     os.waitpid(second.processes["node"].pid, os.WUNTRACED)
@@ -342,7 +342,7 @@ def other_columns():
         return site
 
     first, second = write(Site("s0")), write(Site("s1"))
-    first.start("invite", "--seats", "3", "--host", HOST, "--output", "m", *PROBLEM, *CONSENT, *SERVICE)
+    first.start("invite", "--max-nodes", "3", "--host", HOST, "--output", "m", *PROBLEM, *CONSENT, *SERVICE)
     second.join(first.ticket())
     until(first.model)
     first.start("invite", "--into", "m", "--yes", role="into")
@@ -367,7 +367,7 @@ def removal():
     The removed site deletes its peer records (swarm.yaml.cards) and tries to return through a member that has just
     restarted and cannot reach the founder.
     """
-    first, member, removed = sites = start_swarm(3, "--seats", "4", *SERVICE)
+    first, member, removed = sites = start_swarm(3, "--max-nodes", "4", *SERVICE)
     reach_optimum(sites)
     assert "cannot admit" in member.run("admit", "m", "--remove", "s2")[1]
     assert "cannot admit" in member.run("invite", "--into", "m", "--yes")[1]
@@ -398,7 +398,7 @@ def stolen_key():
         public = re.search(r'public-key = "(.{40})"', (thief.folder / path).read_text())[1]
         return public, thief.run("keygen", "--signing", path)[1].strip().strip('"')
 
-    first, thief, third = sites = start_swarm(3, "--seats", "4", *SERVICE)
+    first, thief, third = sites = start_swarm(3, "--max-nodes", "4", *SERVICE)
     reach_optimum(sites)
     assert thief.run("keygen", "new.cert")[0] == 0
     swarm_file = first.folder / "m/swarm.yaml"
@@ -418,7 +418,7 @@ def stolen_key():
 
 def cut_off():
     """Removing site 2 from the path 0-1-2-3 disconnects site 3, which both parts must report."""
-    sites = start_swarm(2, "--seats", "4", "--topology", "path", *SERVICE)
+    sites = start_swarm(2, "--max-nodes", "4", "--topology", "path", *SERVICE)
     for rank in 2, 3:
         reach_optimum(sites)
         sites.append(Site(f"s{rank}"))
@@ -443,7 +443,7 @@ def power_cut():
     members' rows. These two are both behind NAT, and have no link to each other.
     """
     PROBLEM[:] = ["t.csv", "--label", "y", "--problem", "ridge:lambda=0.1"]
-    first, _ = sites = start_swarm(2, "--seats", "4", *SERVICE)
+    first, _ = sites = start_swarm(2, "--max-nodes", "4", *SERVICE)
     for name in "s2", "s3":
         until(sites[-1].model)
         sites.append(Site(name, rows=100, size=3))
@@ -477,7 +477,7 @@ def power_cut():
 
 def reboot_before_nat():
     """Only the member behind NAT can connect, and all its neighbours have sent their byes."""
-    founders = start_swarm(2, "--seats", "4", *SERVICE)
+    founders = start_swarm(2, "--max-nodes", "4", *SERVICE)
     reach_optimum(founders)
     founders[0].admit(hidden := Site("s2"), "nat")
     reach_optimum([*founders, hidden])
@@ -493,7 +493,7 @@ def reboot_before_nat():
 
 def bad_site():
     """Invalid tables and the invalid host name _lab affect only the site that has them."""
-    first, second, third = sites = start_swarm(3, "--seats", "4", *SERVICE, each=CHECKPOINT)
+    first, second, third = sites = start_swarm(3, "--max-nodes", "4", *SERVICE, each=CHECKPOINT)
     reach_optimum(sites)
     tables = [
         ([*third.rows, [1, 2]], "abcy"),  # a short row
@@ -554,7 +554,7 @@ def chaos(seed, steps="12"):
 
     draw, down = random.Random(seed), set()
     options = draw.choice([[], ["--return-timeout", "3s"], ["--topology", "ring"]])
-    sites = start_swarm(3, "--seats", "5", *SERVICE, *options, each=CHECKPOINT)
+    sites = start_swarm(3, "--max-nodes", "5", *SERVICE, *options, each=CHECKPOINT)
     for name in "s3", "s4":
         reach_optimum(sites)
         sites.append(Site(name))
@@ -585,10 +585,10 @@ def refusals():
         (["init", "--nodes", "2", "--output", "i", "--data", "t.csv"], "its own rows"),
         (["init", "--nodes", "2", "--output", "i", "--method", "gd", "--problem", "quadratic"], "stays exact"),
     ]:
-        status, log = site.run(*words, "--seats", "8")
+        status, log = site.run(*words, "--max-nodes", "8")
         assert status == 2 and reason in log, log
-    assert site.run("run", "--problem", "quadratic", "--rounds", "never")[0] == 2
-    status, log = site.run("invite", "t.csv", "--label", "y", "--seats", "8", "--dry-run")
+    assert site.run("run", "--problem", "quadratic", "--rounds", "unlimited")[0] == 2
+    status, log = site.run("invite", "t.csv", "--label", "y", "--max-nodes", "8", "--dry-run")
     assert status == 0 and "Membership is dynamic" in log, log
 
 

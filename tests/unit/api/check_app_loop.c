@@ -196,7 +196,7 @@ refuse_absence(void *user, const p2p_report *r)
  */
 START_TEST(a_pause_beyond_the_timeout_loses_no_neighbour)
 {
-    DESCRIBE("method", "cold", "straggler-timeout", _i ? "auto" : "never", "rounds", "30", "round-timeout", "1",
+    DESCRIBE("method", "cold", "straggler-timeout", _i ? "auto" : "none", "rounds", "30", "round-timeout", "1",
              "max-round-timeout", "1");
     ck_ok(simulate_callbacks());
     for (size_t i = 0; i < NODES; i++)

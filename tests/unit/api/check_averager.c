@@ -458,7 +458,7 @@ END_TEST
 START_TEST(dynamic_membership_is_refused)
 {
     open_swarm((scene){ 0 });
-    ck_ok(p2p_swarm_set(swarm, "seats", "4"));
+    ck_ok(p2p_swarm_set(swarm, "max-nodes", "4"));
     ck_fails(open_averager(trainers), P2P_ENOTSUP, "seats 4: the members of an averager are fixed");
     close_swarm();
 }

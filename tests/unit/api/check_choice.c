@@ -52,11 +52,11 @@ START_TEST(a_profile_has_no_momentum)
 }
 END_TEST
 
-/* A service is a swarm in continuous mode (rounds=never). */
+/* A service is a swarm in continuous mode (rounds=unlimited). */
 START_TEST(a_service_gets_no_method_that_ends_by_itself)
 {
     ck_ok(p2p_swarm_set(swarm, "problem", _i ? "lasso" : "logistic:lambda=0"));
-    ck_ok(p2p_swarm_set(swarm, "rounds", "never"));
+    ck_ok(p2p_swarm_set(swarm, "rounds", "unlimited"));
     ck_assert_ptr_null(strstr(candidates(NULL), "proximal-newton"));
     ck_assert_ptr_null(strstr(listed, "tree-lbfgs"));
     ck_ok(p2p_swarm_choose(swarm, &choice));

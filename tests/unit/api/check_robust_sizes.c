@@ -41,7 +41,7 @@ static const scenario scenarios[] = {
     { .dim = 10,
       .honest = 4,
       .attackers = 1,
-      .settings = "max-byzantine=1 second-order=no rounds=1000 rows=1,2,3,4,4",
+      .settings = "max-byzantine=1 second-order=no rounds=1000 site-rows=1,2,3,4,4",
       .limit = 0.25 },
     { .dim = 10, .honest = 7, .settings = "max-byzantine=1 second-order=no rounds=300", .limit = 0.01 },
 };

@@ -24,7 +24,7 @@ found(const p2p_identity *admitter)
     char key[41];
 
     ck_assert_int_eq(p2p_swarm_new(&swarm), P2P_OK);
-    ck_assert_int_eq(p2p_swarm_set(swarm, "seats", "4"), P2P_OK);
+    ck_assert_int_eq(p2p_swarm_set(swarm, "max-nodes", "4"), P2P_OK);
     ck_assert_int_eq(p2p_identity_signing_key(admitter, key), P2P_OK);
     ck_assert_int_eq(p2p_swarm_set_admitter(swarm, key), P2P_OK);
     ck_assert_int_eq(p2p_swarm_add_identity(swarm, "tcp://10.0.0.1:1", &holder), P2P_OK);
@@ -40,7 +40,7 @@ set_up(void)
     p2p_identity_new(&guest);
     signer = found(&holder);
     member = found(&holder);
-    ck_assert_int_eq(p2p_swarm_set(member, "admitter", p2p_swarm_get(signer, "admitter")), P2P_OK);
+    ck_assert_int_eq(p2p_swarm_set(member, "admission-key", p2p_swarm_get(signer, "admission-key")), P2P_OK);
     ck_assert_int_eq(p2pi_card_make(&card, "bonn", "nat", &guest), P2P_OK);
 }
 
@@ -178,7 +178,7 @@ START_TEST(the_usual_graph_is_connected_at_each_size)
 {
     static const char *const seats[] = { "2", "16", "17", "64", "256" };
 
-    ck_assert_int_eq(p2p_swarm_set(signer, "seats", seats[_i]), P2P_OK);
+    ck_assert_int_eq(p2p_swarm_set(signer, "max-nodes", seats[_i]), P2P_OK);
     ck_assert_int_eq(p2pi_swarm_layout(signer), P2P_OK);
     ck_assert_int_eq(p2p_swarm_set(member, "topology", "edges:0-1/0-3/2-3"), P2P_OK);
     ck_assert_int_eq(p2pi_swarm_layout(member), P2P_EINVAL);

@@ -293,7 +293,7 @@ END_TEST
 /* In continuous mode, all sites reload doses that are 20 times as large, while a logger is writing the next row. */
 START_TEST(a_common_change_blames_no_site)
 {
-    describe_run("topology=path", "standard", "method=acold", "rounds=never");
+    describe_run("topology=path", "standard", "method=acold", "rounds=unlimited");
     for (int rank = 0; rank < OFFICE_NODES; rank++)
         write_doses(rank, 1, "");
     start_all();

@@ -355,7 +355,7 @@ END_TEST
 START_TEST(continuous_mode_waits_for_the_connect_timeout)
 {
     describe(PAIR);
-    ck_ok(p2p_swarm_set(swarm, "rounds", "never"));
+    ck_ok(p2p_swarm_set(swarm, "rounds", "unlimited"));
     start_described();
     pass_events(200);
     act(KILL, 1);

@@ -130,25 +130,25 @@ START_TEST(another_spelling_keeps_the_defaults_of_other_keys)
 END_TEST
 
 static const struct {
-    const char *former_name, *value, *name, *stored;
+    const char *key, *value, *advice;
 } renamed[] = {
-    { "every", "2s", "round-duration", "2" },
-    { "part", "1kB", "chunk-size", "1000" },
-    { "patience", "auto", "straggler-timeout", "auto" },
-    { "patience", "never", "straggler-timeout", "none" },
-    { "round-timeout-most", "90s", "max-round-timeout", "90" },
-    { "tolerate", "1", "max-byzantine", "1" },
+    { "admitter", "", "replaced by admission-key" },
+    { "every", "2s", "replaced by round-duration" },
+    { "layer", "b*=identity", "replaced by layer-compressors" },
+    { "own-entries", "allow", "replaced by allow-unprotected-variables" },
+    { "rounds", "never", "replaced by \"unlimited\"" },
+    { "rows", "1,2", "replaced by site-rows" },
+    { "seats", "4", "replaced by max-nodes" },
 };
 
-/* Applications compiled for 0.6.0 pass these names as strings, which no ABI check can detect. */
-START_TEST(the_former_name_of_a_setting_still_works)
+/* Applications pass these names as strings, so the compiler cannot find them. */
+START_TEST(the_former_name_of_a_setting_is_refused_with_the_new_one)
 {
     p2p_swarm *s;
 
     ck_ok(p2p_swarm_new(&s));
-    ck_ok(p2p_swarm_set(s, renamed[_i].former_name, renamed[_i].value));
-    ck_assert_str_eq(p2p_swarm_get(s, renamed[_i].name), renamed[_i].stored);
-    ck_assert_str_eq(p2p_swarm_get(s, renamed[_i].former_name), renamed[_i].stored);
+    ck_assert_int_ne(p2p_swarm_set(s, renamed[_i].key, renamed[_i].value), P2P_OK);
+    ck_assert_ptr_nonnull(strstr(p2p_last_error(), renamed[_i].advice));
     p2p_swarm_destroy(&s);
 }
 END_TEST
@@ -211,7 +211,8 @@ spellings_suite(void)
     tcase_add_loop_test(tc, another_spelling_within_a_method_gives_the_same_run, 0, 5);
     tcase_add_test(tc, another_spelling_keeps_the_defaults_of_other_keys);
     tcase_add_loop_test(tc, no_row_depends_on_a_colon_or_on_a_written_default, 0, P2P_FAMILY_COUNT);
-    tcase_add_loop_test(tc, the_former_name_of_a_setting_still_works, 0, sizeof renamed / sizeof *renamed);
+    tcase_add_loop_test(tc, the_former_name_of_a_setting_is_refused_with_the_new_one, 0,
+                        sizeof renamed / sizeof *renamed);
     tcase_add_test(tc, a_wrong_spec_has_no_traits_and_keeps_the_last_error);
     tcase_add_loop_test(tc, the_row_of_a_key_decides_whether_the_handshake_compares_it, 0, 4);
     suite_add_tcase(suite, tc);

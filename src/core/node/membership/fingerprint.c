@@ -35,7 +35,7 @@ add_written_compressor(p2pi_hello *hello, const p2pi_description *v)
 {
     P2P_TRY(p2pi_hello_add(hello, "compressor", "%s", v->compressor.s));
     P2P_TRY(p2pi_hello_add(hello, "granularity", "%s", v->granularity.s));
-    return p2pi_hello_add(hello, "layer", "%s", v->layer.s);
+    return p2pi_hello_add(hello, "layer-compressors", "%s", v->layer.s);
 }
 
 /*
@@ -54,7 +54,7 @@ add_compressor(p2pi_hello *hello, const p2pi_node_state *node, p2p_problem *prob
         return add_written_compressor(hello, node->values);
     st = p2pi_granular_compressor(node->values, problem, given);
     if (st != P2P_OK)
-        return p2pi_swarm_blame(node->swarm, "layer", st);
+        return p2pi_swarm_blame(node->swarm, "layer-compressors", st);
     if (strcmp(given, P2P_COMPRESSOR_AUTO) == 0)
         return p2pi_hello_add(hello, "compressor", "%s", node->values->compressor.s);
     if (node->dim > UINT32_MAX) /* too long for one compressor; only its chunks are compressed */

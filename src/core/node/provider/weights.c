@@ -44,7 +44,7 @@ p2pi_weights_find(p2pi_site_weights *self, const p2pi_node_state *node, const p2
     return P2P_OK;
 }
 
-/* A site's weight comes from the `rows` setting rather than its data set, so warn if the two are far apart. */
+/* A site's weight comes from the `site-rows` setting rather than its data set, so warn if the two are far apart. */
 static void
 compare_rows(const p2pi_node_state *node, size_t samples)
 {
@@ -57,7 +57,7 @@ compare_rows(const p2pi_node_state *node, size_t samples)
     if ((double)samples > row_margin * stated[node->rank] || row_margin * (double)samples < stated[node->rank])
         p2pi_node_log(node, P2P_LOG_WARNING,
                       "this site trains on %zu rows, but its weight is based on the %.0f rows stated in the "
-                      "configuration: correct the setting rows at all sites",
+                      "configuration: correct the setting site-rows at all sites",
                       samples, stated[node->rank]);
 }
 

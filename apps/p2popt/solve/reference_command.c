@@ -1,4 +1,4 @@
-/* p2popt solve: computes the optimum of a problem centrally, without any communication. */
+/* p2popt reference: computes the optimum of a problem centrally, without any communication. */
 #include "commands.h"
 #include "common/data_file.h"
 #include "common/digits.h"
@@ -55,16 +55,16 @@ static const command_option options[] = {
 
 static int run(int argc, char **argv);
 
-const command solve_command = {
-    .name = "solve",
+const command reference_command = {
+    .name = "reference",
     .summary = "Solve a problem on one machine, to machine precision",
     .usage = "{FILE --label COLUMN | --problem PROBLEM} [OPTION]...",
     .options = options,
     .run = run,
     .examples = { { "Fit a logistic regression and save the model",
-                    "p2popt solve --problem logistic --data sample:heart --output pooled" },
+                    "p2popt reference --problem logistic --data sample:heart --output pooled" },
                   { "Find the optimum that a run of 8 nodes approaches",
-                    "p2popt solve --problem ridge:lambda=0.1 --data sample:heart --nodes 8" } },
+                    "p2popt reference --problem ridge:lambda=0.1 --data sample:heart --nodes 8" } },
     .operands = "FILE",
 };
 
@@ -94,12 +94,12 @@ static void
 check_request(const solve_request *r)
 {
     if (r->shard != NULL && r->data == NULL)
-        exit(command_usage_error(&solve_command, "--shard %s: requires --data", r->shard));
+        exit(command_usage_error(&reference_command, "--shard %s: requires --data", r->shard));
     if (r->check && (r->output != NULL || r->limits.iterations > 0 || r->limits.tolerance > 0))
-        exit(command_usage_error(&solve_command,
+        exit(command_usage_error(&reference_command,
                                  "--check-gradient: cannot be combined with --output, --iterations or --tolerance"));
     if (r->problem == NULL)
-        exit(command_usage_error(&solve_command, "--problem is missing"));
+        exit(command_usage_error(&reference_command, "--problem is missing"));
 }
 
 static solve_request
@@ -109,7 +109,7 @@ read_request(int argc, char **argv)
     solve_request r = { .table = &table, .seed = 1 };
     int opt;
 
-    while ((opt = command_next_option(&solve_command, argc, argv)) != -1)
+    while ((opt = command_next_option(&reference_command, argc, argv)) != -1)
         switch (opt) {
         case OPTION_PROBLEM:
             r.problem = optarg;
@@ -118,7 +118,7 @@ read_request(int argc, char **argv)
             r.data = optarg;
             break;
         case OPTION_NODES:
-            r.nodes = (size_t)command_integer(&solve_command, "nodes", optarg, 1, 1000000);
+            r.nodes = (size_t)command_integer(&reference_command, "nodes", optarg, 1, 1000000);
             break;
         case OPTION_OUTPUT:
             r.output = optarg;
@@ -130,13 +130,13 @@ read_request(int argc, char **argv)
             r.shard = optarg;
             break;
         case OPTION_SEED:
-            r.seed = (uint64_t)command_integer(&solve_command, "seed", optarg, 0, INT64_MAX);
+            r.seed = (uint64_t)command_integer(&reference_command, "seed", optarg, 0, INT64_MAX);
             break;
         case OPTION_ITERATIONS:
-            r.limits.iterations = (uint32_t)command_integer(&solve_command, "iterations", optarg, 1, 1000000000);
+            r.limits.iterations = (uint32_t)command_integer(&reference_command, "iterations", optarg, 1, 1000000000);
             break;
         case OPTION_TOLERANCE:
-            r.limits.tolerance = command_number(&solve_command, "tolerance", optarg, 0, 1e300);
+            r.limits.tolerance = command_number(&reference_command, "tolerance", optarg, 0, 1e300);
             break;
         case OPTION_JSON:
             r.json = true;
@@ -145,15 +145,15 @@ read_request(int argc, char **argv)
             r.check = true;
             break;
         }
-    short_form_choose(&solve_command, &table, argc, argv, &r.data, &r.problem, r.shard);
+    short_form_choose(&reference_command, &table, argc, argv, &r.data, &r.problem, r.shard);
     if (!r.check)
         r.output = short_form_output(&table, r.output);
     check_request(&r);
-    command_protect(&solve_command, r.output);
-    command_protect_in(&solve_command, r.output, "model.json");
-    command_protect_in(&solve_command, r.output, "solution.npy");
-    command_protect_in(&solve_command, r.output, "run.jsonl");
-    short_form_print(&solve_command, &table);
+    command_protect(&reference_command, r.output);
+    command_protect_in(&reference_command, r.output, "model.json");
+    command_protect_in(&reference_command, r.output, "solution.npy");
+    command_protect_in(&reference_command, r.output, "run.jsonl");
+    short_form_print(&reference_command, &table);
     return r;
 }
 
@@ -349,7 +349,7 @@ solve(solution *s, const solve_request *r)
     else
         print_text(s, r, r->output != NULL && written == P2P_OK);
     if (s->found.warning != NULL)
-        terminal_line(stderr, "%s solve: warning: %s", command_program, s->found.warning);
+        terminal_line(stderr, "%s reference: warning: %s", command_program, s->found.warning);
     if (written == P2P_OK && r->limits.tolerance > 0 && !s->found.converged)
         return p2p_fail(P2P_EDIVERGED, "%s is %.3g after %u iterations: the tolerance is %g",
                         has_residual(s) ? "the residual" : "|gradient|", s->found.residual,
@@ -393,15 +393,15 @@ run(int argc, char **argv)
     int code;
 
     if (st == P2P_OK && p2p_problem_notice(s.parts[0])[0] != '\0')
-        fprintf(stderr, "p2popt solve: %s: %s\n", r.data, p2p_problem_notice(s.parts[0]));
+        fprintf(stderr, "p2popt reference: %s: %s\n", r.data, p2p_problem_notice(s.parts[0]));
     if (st == P2P_OK && s.whole != NULL)
         data_file_advise(s.whole, r.data, r.problem);
     if (st == P2P_OK)
         st = r.check ? check_gradient(&s, &r) : solve(&s, &r);
     if (st == P2P_OK)
-        code = command_flush(&solve_command);
+        code = command_flush(&reference_command);
     else
-        code = command_failure(&solve_command, st);
+        code = command_failure(&reference_command, st);
     close_parts(&s);
     return code;
 }

@@ -1,0 +1,37 @@
+#!/bin/sh
+# tools/upgrade-0.10 renames what belongs to p2popt, leaves everything else, and lists what needs a person.
+. "$SRCDIR/tests/lib/swarm_lib.sh"
+
+upgrade() { "$PYTHON" "$SRCDIR/tools/upgrade-0.10" "$@" >listed; }
+# becomes FILE OLD NEW: also after a second run
+becomes() {
+    printf '%s\n' "$2" >"$1" && printf '%s\n' "$3" >expected &&
+        upgrade "$1" && diff expected "$1" && upgrade "$1" && diff expected "$1"
+}
+stays() { becomes "$1" "$2" "$2"; }
+lists() { stays "$1" "$2" && said listed "$3"; }
+fails() { ! upgrade "$@"; }
+
+check "a command, up to the pipe" becomes a.sh 'p2popt solve t.csv --start m.json | other --start 1' \
+    'p2popt reference t.csv --warm-start m.json | other --start 1'
+check "an option of one command" becomes a.sh 'p2popt topology check --byzantine 1; p2popt run --byzantine alie@1 --name a' \
+    'p2popt topology check --max-byzantine 1; p2popt run --attack alie@1 --name a'
+check "a continued line" becomes a.sh 'p2popt tune \
+    --gap 1e-3' 'p2popt tune \
+    --goal gap=1e-3'
+check "values" becomes a.sh 'p2popt init --rounds never --own-entries=allow' \
+    'p2popt init --rounds unlimited --allow-unprotected-variables=yes'
+check "a swarm file" becomes a.yaml 'seats: 4
+rounds: never
+nodes: 2' 'max-nodes: 4
+rounds: unlimited
+nodes: 2'
+check "another YAML file" stays a.yaml 'rows: 4'
+check "settings in C" becomes a.c 'p2p_swarm_set(s, "layer", "b=sign"); c.settings = "topology=torus:rows=2 rows=1,2";' \
+    'p2p_swarm_set(s, "layer-compressors", "b=sign"); c.settings = "topology=torus:rows=2 site-rows=1,2";'
+check "settings in Python" becomes a.py 'p2popt.Swarm(4, seats=8), other(seats=8), p2popt.torch.Optimizer(o, every=4)' \
+    'p2popt.Swarm(4, max_nodes=8), other(seats=8), p2popt.torch.Optimizer(o, every=4)'
+check "a removed option is listed" lists a.sh 'p2popt node --delimiter tab' 'a.sh:1: if this is an option of p2popt node'
+check "so is a doubtful setting" lists a.py 'dict(seats=4)' 'a.py:1: if seats is a swarm setting here, write max_nodes'
+check "a missing file is an error" fails absent.sh
+plan
