@@ -37,7 +37,7 @@ def car(rank, position, speed):
 
     copies = [(HORIZON + k, rank - 1, k) for k in range(HORIZON) if follows]
     dim = HORIZON + len(copies)
-    return p2popt.LocalProblem(dim, solve, shared=dim, copies=copies)
+    return p2popt.CoupledProblem(dim, solve, shared=dim, copies=copies)
 
 
 def plan(positions, speeds, start):
@@ -46,7 +46,7 @@ def plan(positions, speeds, start):
     Only a successful run has a feasible plan. After any other, the cars coast, and the next run starts cold.
     """
     cars = [car(rank, *state) for rank, state in enumerate(zip(positions, speeds))]
-    results = p2popt.solve_local(cars, start=start, topology="path", rounds=2000, tolerance=1e-6)
+    results = p2popt.solve_coupled(cars, start=start, topology="path", rounds=2000, tolerance=1e-6)
     if not all(result.verdict.success for result in results):
         return 0, None
     return np.array([result.x[0] for result in results] - positions - STEP * speeds) / STEP**2, results

@@ -22,7 +22,9 @@ def solve(problem, settings):
 
     def work(swarm, rank):
         x, f = problem.start.copy(), np.zeros_like(problem.start)
-        with p2popt.Node(swarm, x, f, game=problem.game, **problem.feasible_set) as node:
+        with p2popt.Node(
+            swarm, x, f, kind="variational inequality" if problem.game else "minimisation", **problem.feasible_set
+        ) as node:
             while node.next():
                 f[:] = problem.operators[rank](x)
         return x, node.verdict

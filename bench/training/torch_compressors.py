@@ -67,7 +67,7 @@ def measure(task, compressor, steps, seed):
     batches = torch.randint(HELD_OUT, len(rows), (steps, NODES, BATCH))
 
     def node(swarm, rank):
-        with p2popt.Averager(swarm, {name: tensor.shape for name, tensor in parameters.items()}) as averager:
+        with p2popt.averager.Averager(swarm, {name: tensor.shape for name, tensor in parameters.items()}) as averager:
             for step, batch in enumerate(batches[:, rank]):
                 loss = nn.functional.cross_entropy(model(rows[batch]), labels[batch])
                 for index, gradient in enumerate(torch.autograd.grad(loss, parameters.values())):

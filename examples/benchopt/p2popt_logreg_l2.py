@@ -41,9 +41,7 @@ class Solver(BaseSolver):
         self.beta = np.zeros(self.X.shape[1])
         if rounds > 0:
             settings = dict(method=self.method, compressor=self.compressor, topology=self.topology, report_every=0)
-            self.beta = p2popt.solve(
-                self.X, self.y, self.problem, self.nodes, rounds=rounds, tolerance=0, **settings
-            ).x
+            self.beta = p2popt.fit(self.X, self.y, self.problem, self.nodes, rounds=rounds, tolerance=0, **settings).x
 
     def get_result(self):
         return {"beta": self.beta}

@@ -18,7 +18,7 @@ def _unpack(constraint: Any, dim: int) -> tuple[Any, np.ndarray, np.ndarray]:
     if not all(hasattr(constraint, name) for name in ("A", "lb", "ub")):
         raise InvalidArgument(
             f"constraints contains a {type(constraint).__name__}: expected a scipy.optimize.LinearConstraint. "
-            "For nonlinear constraints of single nodes, use solve_local"
+            "For nonlinear constraints of single nodes, use solve_coupled"
         )
     if np.any(getattr(constraint, "keep_feasible", False)):
         raise InvalidArgument(

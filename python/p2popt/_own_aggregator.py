@@ -24,7 +24,7 @@ class Inputs:
 
 
 class Aggregator(Member):
-    """Base class for custom aggregators, as in `class Rule(own.Aggregator, name="my-rule")`.
+    """Base class for custom aggregators, as in `class Rule(custom.Aggregator, name="my-rule")`.
 
     Define `combine(self, vectors, inputs)`, which receives a finite copy of the vectors, of shape (n, d), and the
     `Inputs`. It must return a finite vector of shape (d,), draw random numbers only from `inputs.random`, and keep no

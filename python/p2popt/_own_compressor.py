@@ -14,7 +14,7 @@ _CONSTANTS = "omega", "delta", "bound"
 
 
 class Compressor(Member):
-    """Base class for custom, stateless compressors, as in `class Sign(own.Compressor, name="my-sign")`.
+    """Base class for custom, stateless compressors, as in `class Sign(custom.Compressor, name="my-sign")`.
 
     Define `encode(self, x, random)`, which receives a copy of x of shape (dim,) and returns a non-empty message as
     bytes, and `decode(self, message, random)`, which returns a finite C(x) of the same shape. Both receive the same

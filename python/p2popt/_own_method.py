@@ -33,7 +33,7 @@ class Common:
 
 
 class Method(Member):
-    """Base class for custom methods, as in `class Dgd(own.Method, name="my-dgd")`. Each node has one instance.
+    """Base class for custom methods, as in `class Dgd(custom.Method, name="my-dgd")`. Each node has one instance.
 
     Class attributes declare the options and their defaults, where `step = "auto"` means 1/L. The iterate is self.x,
     of shape (dim,). Define these two functions, whose argument `node` is a `Context`:

@@ -18,7 +18,7 @@ _logger = logging.getLogger("p2popt")
 
 @dataclasses.dataclass
 class Contestant:
-    """The arguments of `solve` for one compared method. Strings may contain tuning grids."""
+    """The arguments of `fit` for one compared method. Strings may contain tuning grids."""
 
     label: str
     settings: dict[str, Any]
@@ -49,7 +49,7 @@ def _with_seed(shard: str, seed: int) -> str:
 
 
 def settings_of_seed(settings: dict[str, Any], seed: int) -> dict[str, Any]:
-    """Return the arguments of `solve` for one trial."""
+    """Return the arguments of `fit` for one trial."""
     shard = {"shard": _with_seed(settings["shard"], seed)} if "shard" in settings else {}
     return {**settings, **shard, "seed": seed}
 

@@ -28,7 +28,7 @@ _logger = logging.getLogger("p2popt")
 
 
 @dataclasses.dataclass(frozen=True)
-class Outcome:
+class StepResult:
     """Describes which nodes took part in `Averager.step` or `Averager.gather`."""
 
     notes: dict[int, bytes]  #: the note of each participant by rank, including this node
@@ -49,13 +49,13 @@ class Averager:
 
         with Averager(swarm, {"x": x.shape}, x.dtype) as averager:
             while averager.steps < 100:
-                averager.settle(give, take)
+                averager.sync(give, take)
                 averager.put(0, gradient(x))
                 if averager.step() and averager.get(0, mean):
                     x -= 0.1 * mean
             averager.leave(give, take)
 
-    The application owns its *state*, such as the model and the optimiser, and `settle` copies it to nodes that are
+    The application owns its *state*, such as the model and the optimiser, and `sync` copies it to nodes that are
     behind. Only one thread may use an averager at a time. After an exception such as KeyboardInterrupt, either repeat
     the interrupted call or close the averager.
 
@@ -141,9 +141,9 @@ class Averager:
                 notes[rank] = ffi.buffer(note, length[0])[:]
         return notes
 
-    def _outcome(self, all_flags: bool = False) -> Outcome:
+    def _outcome(self, all_flags: bool = False) -> StepResult:
         notes = self._notes()
-        return Outcome(notes, tuple(rank for rank in range(len(self.swarm)) if rank not in notes), all_flags)
+        return StepResult(notes, tuple(rank for rank in range(len(self.swarm)) if rank not in notes), all_flags)
 
     def _hand_over(self, give: Give, take: Take) -> None:
         """Serve the state transfers of a task. An event stays pending until its callback returns, so that a call that
@@ -163,14 +163,14 @@ class Averager:
             if not lib.p2p_averager_look(self._averager).is_busy:
                 return
 
-    def settle(self, give: Give, take: Take, note: Note = b"") -> bool:
+    def sync(self, give: Give, take: Take, note: Note = b"") -> bool:
         """Bring all nodes to the state of the leader, an up-to-date node that the library chooses.
 
         Call this before computing each gradient. Nothing is sent if the states already agree.
 
         Args:
             give: called on the leader with the list of the receivers' notes. It returns the serialised state as a
-                buffer, which is borrowed until `settle` returns.
+                buffer, which is borrowed until `sync` returns.
             take: called on each receiver with that state, as a memoryview that is valid only during the call.
             note: bytes for the leader, or a function that returns them and is called only if the nodes have to
                 compare their states.
@@ -202,20 +202,20 @@ class Averager:
         self._compute()
         check(call_node(lib.p2p_averager_put, self._averager, index, vector(gradient)))
 
-    def step(self, note: bytes = b"", *, flag: bool = False) -> Outcome | None:
+    def step(self, note: bytes = b"", *, flag: bool = False) -> StepResult | None:
         """Wait until the gradients have been averaged. A layer that was not `put` counts as zero.
 
         Args:
-            note: bytes that every participant receives in `Outcome.notes`.
-            flag: this node's contribution to `Outcome.all_flags`.
+            note: bytes that every participant receives in `StepResult.notes`.
+            flag: this node's contribution to `StepResult.all_flags`.
 
         Returns:
-            The `Outcome`, or None if this node's state is outdated. In that case there is no mean, and the next
-                `settle` replaces the state.
+            The `StepResult`, or None if this node's state is outdated. In that case there is no mean, and the next
+                `sync` replaces the state.
 
         Raises:
             RunEnded: the swarm was stopped, or has completed the number of steps in its setting `rounds`.
-            Refused, Timeout: as for `settle`.
+            Refused, Timeout: as for `sync`.
         """
         self._compute()
         self._begin(lib.P2P_TASK_LAST_STEP if flag else lib.P2P_TASK_STEP, note)
@@ -237,7 +237,7 @@ class Averager:
         check(call_node(lib.p2p_averager_get, self._averager, index, vector(out, True), is_used))
         return bool(is_used[0])
 
-    def gather(self, note: bytes) -> Outcome:
+    def gather(self, note: bytes) -> StepResult:
         """Exchange notes of at most 1 MiB with the nodes that are also calling `gather`, including outdated ones.
 
         Raises the same errors as `step`.
@@ -264,12 +264,12 @@ class Averager:
         missing = tuple(rank for rank in range(len(self.swarm)) if rank not in rows)
         return np.mean(list(rows.values()), 0).reshape(own.shape), missing
 
-    def renounce(self) -> None:
-        """Mark this node's state as invalid, so that the next `settle` replaces it with another node's."""
+    def invalidate_state(self) -> None:
+        """Mark this node's state as invalid, so that the next `sync` replaces it with another node's."""
         lib.p2p_averager_renounce(self._averager)
 
     def leave(self, give: Give, take: Take, note: Note = b"") -> bool:
-        """Synchronise the state and leave the run permanently. The arguments and the result are as for `settle`.
+        """Synchronise the state and leave the run permanently. The arguments and the result are as for `sync`.
 
         A logged warning names any nodes that do not leave with this state.
         """

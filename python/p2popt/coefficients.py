@@ -20,7 +20,7 @@ class Term(NamedTuple):
     reference: bool
 
 
-class Statistics:
+class CoefficientTable:
     """The coefficient table returned by `Model.statistics`. Print it, or index it as in `table["age"].estimate`.
 
     Attributes:

@@ -19,8 +19,8 @@ from .verdict import Verdict, verdict_of, warn_unless_converged
 
 
 @dataclasses.dataclass(frozen=True)
-class LocalResult:
-    """One node's result from `solve_local` or `LocalProblem.run`. The arrays belong to the caller."""
+class CoupledResult:
+    """One node's result from `solve_coupled` or `CoupledProblem.run`. The arrays belong to the caller."""
 
     x: np.ndarray  #: this node's variables, of shape (dim,)
     end: str  #: "tolerance", "rounds" or "stopped"
@@ -39,7 +39,7 @@ def _count(name: str, value: int) -> int:
     return operator.index(value)
 
 
-class LocalProblem:
+class CoupledProblem:
     """One node's part of a coupled problem, with the local cost f.
 
     The vector x contains the node's use of each budget, then its shared entries, then its private ones. Array
@@ -48,9 +48,9 @@ class LocalProblem:
     Args:
         dim: number of entries in x.
         solve: solve(w, t) returns the minimiser of f(x) + sum(w * (x - t)**2) / 2 over this node's feasible set.
-        grad: an alternative to `solve`. grad(x) returns the gradient of f.
-        smoothness: the Lipschitz constant of `grad`.
-        lo, hi: bounds on x for use with `grad`, as scalars or arrays of shape (dim,).
+        gradient: an alternative to `solve`. gradient(x) returns the gradient of f.
+        smoothness: the Lipschitz constant of `gradient`.
+        lower, upper: bounds on x for use with `gradient`, as scalars or arrays of shape (dim,).
         share: this node's contribution to each budget. The sum of x[k] over all nodes may not exceed that of
             share[k]. An infinite share lifts the limit of an inequality.
         equalities: number of leading budgets that must be met with equality.
@@ -68,28 +68,28 @@ class LocalProblem:
         dim: int,
         solve: Callable[[np.ndarray, np.ndarray], ArrayLike] | None = None,
         *,
-        grad: Callable[[np.ndarray], ArrayLike] | None = None,
+        gradient: Callable[[np.ndarray], ArrayLike] | None = None,
         smoothness: float = 0,
-        lo: ArrayLike | None = None,
-        hi: ArrayLike | None = None,
+        lower: ArrayLike | None = None,
+        upper: ArrayLike | None = None,
         share: ArrayLike = (),
         equalities: int = 0,
         shared: int = 0,
         copies: Iterable[Sequence[int]] = (),
         width: int = 0,
     ) -> None:
-        check_arguments(LocalProblem.__init__, locals())
-        self._solve, self._grad = solve, grad
+        check_arguments(CoupledProblem.__init__, locals())
+        self._solve, self._grad = solve, gradient
         self._dim, self._width = _count("dim", dim), _count("width", width) or _count("shared", shared)
         rows = [[_count("an index of a copy", index) for index in (entry, node, at)] for entry, node, at in copies]
         self._members = {"dim": dim, "smoothness": smoothness, "shared": _count("shared", shared)}
         self._members.update(share=pointer("double", np.array(share, float).ravel()), budgets=np.size(share))
         self._members.update(equalities=_count("equalities", equalities))
         self._members.update(copies=ffi.new("p2p_copy[]", rows), copy_count=len(rows))
-        for name, bound in ("lo", lo), ("hi", hi):
+        for name, member, bound in ("lower", "lo", lower), ("upper", "hi", upper):
             if bound is not None:
                 full = np.full(dim, bound) if np.ndim(bound) == 0 else self._checked(name, bound).copy()
-                self._members[name] = pointer("double", full)
+                self._members[member] = pointer("double", full)
 
     def _checked(self, name: str, values: ArrayLike) -> np.ndarray:
         array = np.atleast_1d(reals(values, np.float64))
@@ -97,7 +97,7 @@ class LocalProblem:
             raise InvalidArgument(f"{name} has the shape {array.shape}: expected ({self._dim},)")
         return array
 
-    def _table(self, run: "_Run", width: int, start: LocalResult | None) -> Any:
+    def _table(self, run: "_Run", width: int, start: CoupledResult | None) -> Any:
         def array(entries: Any) -> np.ndarray:
             return np.frombuffer(ffi.buffer(entries, 8 * self._dim))
 
@@ -105,8 +105,8 @@ class LocalProblem:
             array(x)[:] = self._checked("the result of solve", self._solve(array(w).copy(), array(t).copy()))
             return lib.P2P_OK
 
-        def grad(_user: Any, x: Any, g: Any) -> int:
-            array(g)[:] = self._checked("the result of grad", self._grad(array(x).copy()))
+        def gradient(_user: Any, x: Any, g: Any) -> int:
+            array(g)[:] = self._checked("the result of gradient", self._grad(array(x).copy()))
             return lib.P2P_OK
 
         members = dict(self._members, width=width)
@@ -118,13 +118,13 @@ class LocalProblem:
         if self._solve is not None:
             table.solve = run.callback("p2p_status(void *, double *, double *, double *)", solve, lib.P2P_EUSER)
         if self._grad is not None:
-            table.grad = run.callback("p2p_status(void *, double *, double *)", grad, lib.P2P_EUSER)
+            table.grad = run.callback("p2p_status(void *, double *, double *)", gradient, lib.P2P_EUSER)
         return table
 
-    def run(self, swarm: Swarm, start: LocalResult | None = None) -> LocalResult:
+    def run(self, swarm: Swarm, start: CoupledResult | None = None) -> CoupledResult:
         """Run this process's node of the swarm to completion, and return its result.
 
-        `start` is an earlier result of this node, for a warm start. Warnings and errors are as for `solve_local` and
+        `start` is an earlier result of this node, for a warm start. Warnings and errors are as for `solve_coupled` and
         `Node`.
         """
         run, node, event = _Run(), ffi.new("p2p_node **"), sized("p2p_event")
@@ -158,7 +158,7 @@ class _Run:
         self.stop = ffi.new("int *")
         self.borrowed: list[Any] = []  # objects that the library points to
         self._error: BaseException | None = None
-        self._results: dict[int, LocalResult] = {}
+        self._results: dict[int, CoupledResult] = {}
         self.on_report = self.callback("void(void *, p2p_report *)", self._report)
 
     def callback(self, signature: str, function: Callable[..., Any], error: int | None = None) -> Any:
@@ -176,14 +176,14 @@ class _Run:
             verdict = verdict_of(r.verdict, (r.missing[k] for k in range(r.missing_count)))
             figures = end_name(r.end), r.round, r.residual, r.checked, r.bits_sent, verdict
             figures += array_of(r.prices).copy(), array_of(r.warm_start).copy()
-            self._results[r.rank] = LocalResult(array_of(r.x).copy(), *figures)
+            self._results[r.rank] = CoupledResult(array_of(r.x).copy(), *figures)
 
     def check(self, status: int) -> None:
         if self._error is not None and (self.stop[0] or status == lib.P2P_EUSER):
             raise self._error
         check(status)
 
-    def results(self, ranks: Iterable[int]) -> list[LocalResult]:
+    def results(self, ranks: Iterable[int]) -> list[CoupledResult]:
         if missing := [rank for rank in ranks if rank not in self._results]:
             raise RunEnded(f"the run of node {missing[0]} ended before its first round")
         results = [self._results[rank] for rank in ranks]
@@ -192,19 +192,19 @@ class _Run:
         return results
 
 
-def solve_local(
-    problems: Sequence[LocalProblem],
+def solve_coupled(
+    problems: Sequence[CoupledProblem],
     *,
-    start: Sequence[LocalResult] | None = None,
+    start: Sequence[CoupledResult] | None = None,
     transport: str = "sim",
     **settings: Setting,
-) -> list[LocalResult]:
-    """Solve a coupled problem in this process, with one node per `LocalProblem`. Returns the results by rank.
+) -> list[CoupledResult]:
+    """Solve a coupled problem in this process, with one node per `CoupledProblem`. Returns the results by rank.
 
     Args:
         problems: the part of each node, in rank order.
         start: for a warm start, the results of an earlier run with the same sizes, units and graph.
-        transport: as for `solve`.
+        transport: as for `fit`.
         settings: settings of p2popt-swarm(5), with "_" for "-". The default method is admm. Unless `rounds` is given,
             the tolerance is 1e-6. A run that misses its tolerance issues a ToleranceWarning.
 
@@ -212,9 +212,9 @@ def solve_local(
         InvalidArgument: a size, a copy or a setting is invalid.
         NotSupported: the method, the aggregator or the topology does not support this problem.
         Diverged: a budget cannot be met.
-        Exception: exceptions from `solve` or `grad` are propagated unchanged.
+        Exception: exceptions from `solve` or `gradient` are propagated unchanged.
     """
-    check_arguments(solve_local, locals())
+    check_arguments(solve_coupled, locals())
     swarm, run = Swarm(len(problems), **settings), _Run()
     width = max((problem._width for problem in problems), default=0)
     if start is not None and len(start) != len(problems):

@@ -13,8 +13,10 @@ import numpy as np
 from ._arguments import check_arguments
 from ._data import column_names, data_set
 from ._library import ffi, lib, text
-from .coefficients import Statistics
+from .coefficients import CoefficientTable, Term
 from .errors import InvalidArgument, NotSupported, check, new
+
+__all__ = ["CoefficientTable", "Model", "Term", "load_model"]
 
 _KINDS = {getattr(lib, f"P2P_MODEL_{kind.upper()}"): kind for kind in "none linear relu tanh rvfl factors".split()}
 _logger = logging.getLogger("p2popt")
@@ -37,7 +39,7 @@ def _classes(schema: Any) -> np.ndarray | None:
 
 
 class Model:
-    """A trained model from `load_model` or `Result.model`, which makes the same predictions as `p2popt predict`.
+    """A trained model from `load_model` or `FitResult.model`, which makes the same predictions as `p2popt predict`.
 
     The prediction methods return new arrays. They accept `rows` in the units of the training data, as one of:
 
@@ -118,10 +120,10 @@ class Model:
         return b.item() if len(b) == 1 else b
 
     @property
-    def statistics(self) -> Statistics | None:
+    def statistics(self) -> CoefficientTable | None:
         """The coefficient table of a linear, logistic or Poisson regression, or None for other models."""
         table = lib.p2p_model_statistics(self._handle)
-        return Statistics(table) if table else None
+        return CoefficientTable(table) if table else None
 
     def predict(self, rows: Any) -> np.ndarray:
         """Return the class of each row, or the value of a regression, with shape (n,)."""
@@ -181,7 +183,7 @@ class Model:
         return self._read(f"npy:{path}")
 
     def _frame(self, rows: Any) -> Any:
-        """Prepare a frame for CSV. Booleans and narrow floats become float64, as in `solve`, because their text forms
+        """Prepare a frame for CSV. Booleans and narrow floats become float64, as in `fit`, because their text forms
         would be read back as different values."""
         frame = rows.set_axis(column_names(rows), axis=1)
         schema = self._info.schema

@@ -25,6 +25,8 @@ from .errors import InvalidArgument, RunEnded, check
 from .swarm import Swarm
 from .verdict import Verdict, verdict_of, warn_of_exclusions, warn_unless_converged
 
+_KINDS = "minimisation", "variational inequality"  # in the order of the C library
+
 # Python handles signals only between two calls of the library. This is the longest wait in one call, in seconds.
 _SLICE = 0.1
 _LEVELS = (logging.ERROR, logging.WARNING, logging.INFO, logging.DEBUG)
@@ -226,13 +228,13 @@ class Node:
             Default: a single layer.
         formats: maps the layers that you store in 16 bits to "f16" or "bf16", so that they are sent in that format.
         smoothness: Lipschitz constant L of the gradient, or 0 to let the nodes measure it.
-        convexity: strong convexity constant mu, or 0 if it is unknown.
-        game: True if g is a monotone operator instead of a gradient; see p2popt-methods-vi(7).
+        strong_convexity: strong convexity constant mu, or 0 if it is unknown.
+        kind: "minimisation", or "variational inequality" if g is a monotone operator; see p2popt-methods-vi(7).
         set: a feasible set or regulariser from p2popt-problems(7), such as "simplex", or one per layer, as in
             "simplex|none".
         lower, upper: bounds on x, as scalars or arrays of d entries, with infinity for no bound. With `set`, only
             entries under "none", "l1" or "simplex" may be bounded. All nodes must use the same set and bounds.
-        kept: application data that travel with the model, such as frozen weights. The limit is 64 KiB plus four times
+        app_state: data that travel with the model, such as frozen weights. The limit is 64 KiB plus four times
             the size of x, and at most 1 GiB.
         state: a checkpoint from `state()` to resume from.
         state_folder: an existing folder in which continuous mode (rounds="unlimited") keeps its latest converged model;
@@ -255,21 +257,23 @@ class Node:
         layers: Layers | None = None,
         formats: Mapping[str, str] | None = None,
         smoothness: float = 0,
-        convexity: float = 0,
-        game: bool = False,
+        strong_convexity: float = 0,
+        kind: str = "minimisation",
         set: str | None = None,
         lower: ArrayLike | None = None,
         upper: ArrayLike | None = None,
-        kept: bytes = b"",
+        app_state: bytes = b"",
         state: bytes | None = None,
         state_folder: str | os.PathLike[str] | None = None,
         _optimiser: OptimiserArrays | None = None,
     ) -> None:
         check_arguments(Node.__init__, locals())
+        if kind not in _KINDS:
+            raise InvalidArgument(f"kind is {kind!r}: expected {_KINDS[0]!r} or {_KINDS[1]!r}")
         rows = _layer_table(layers or {}, formats or {})
         table = ffi.new("p2p_layer[]", rows)
         own = sized("p2p_own_loop", x=vector(x, True), layers=table, layer_count=len(rows), common_kept=1)
-        own.smoothness, own.convexity, own.game = smoothness, convexity, game
+        own.smoothness, own.convexity, own.game = smoothness, strong_convexity, _KINDS.index(kind)
         spec = ffi.NULL if set is None else ffi.new("char[]", set.encode())
         bounds = _bounds("lower", lower, x), _bounds("upper", upper, x)
         own.set, own.lower, own.upper = spec, *bounds
@@ -292,7 +296,7 @@ class Node:
             saving["state_folder"] = ffi.new("char[]", os.fsencode(state_folder))
         open_node(self.swarm, self, self._handle, own=own, background=1, **saving)
         swarm.set_user(self, True)
-        self.kept = kept
+        self.app_state = app_state
 
     def _resume_from(self, state: bytes) -> dict[str, Any]:
         folder = tempfile.mkdtemp(prefix="p2popt")
@@ -426,7 +430,7 @@ class Node:
         return result
 
     @property
-    def kept(self) -> bytes:
+    def app_state(self) -> bytes:
         """A copy of the application data that travel with the model.
 
         The first `next` replaces them with those of the swarm's model. Data that you assign go to nodes that join
@@ -436,8 +440,8 @@ class Node:
         lib.p2p_node_kept(self._node, data, len(data))
         return ffi.buffer(data)[:]
 
-    @kept.setter
-    def kept(self, data: bytes) -> None:
+    @app_state.setter
+    def app_state(self, data: bytes) -> None:
         check(lib.p2p_node_keep(self._node, data, len(data)))
 
     def state(self) -> bytes:

@@ -68,7 +68,7 @@ def plot(
     """Draw one convergence curve per run, and return the axes. Requires matplotlib and pandas.
 
     Args:
-        runs: results of `solve`, DataFrames, or paths for `read_run`.
+        runs: results of `fit`, DataFrames, or paths for `read_run`.
         x: the column for the horizontal axis, such as "round", "bits_per_node" or "seconds".
         y: the column for the vertical axis. Default: "gap" (f - f*) if all runs report it, otherwise "value".
         labels: one legend entry per run. Default: the method and the compressor, or the path.

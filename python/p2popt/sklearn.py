@@ -4,7 +4,7 @@ Each class minimises the same objective as its namesake in sklearn.linear_model,
 
     fit_intercept: whether to add an unregularised constant term.
     nodes: number of nodes, capped at the number of rows. It is ignored if `topology` is a `Topology`.
-    method, compressor, topology: specs as for `p2popt.solve`, or None for the automatic choice.
+    method, compressor, topology: specs as for `p2popt.fit`, or None for the automatic choice.
     shard: how the rows are partitioned among the nodes, such as "by-label"; see p2popt-data(7).
     max_iter: maximum number of rounds.
     tol: stop when f - f* is certified below this value, where f is the objective per sample. Regressors multiply it
@@ -13,7 +13,7 @@ Each class minimises the same objective as its namesake in sklearn.linear_model,
     random_state: seed for randomised compressors and graphs.
 
 X may be dense or sparse, and is not modified. `fit` sets coef_, intercept_, n_iter_ (rounds), bits_ (payload bits per
-node) and verdict_ (a `p2popt.Verdict`), and raises the errors of `p2popt.solve`.
+node) and verdict_ (a `p2popt.Verdict`), and raises the errors of `p2popt.fit`.
 """
 
 import dataclasses
@@ -28,8 +28,8 @@ from sklearn.base import BaseEstimator, ClassifierMixin, RegressorMixin
 from sklearn.exceptions import ConvergenceWarning
 from sklearn.utils import check_random_state, multiclass, validation
 
+from . import solving
 from .errors import InvalidArgument
-from .solving import solve
 from .topology import Topology
 from .verdict import ToleranceWarning
 
@@ -74,7 +74,7 @@ class _LinearModel(BaseEstimator):
         with warnings.catch_warnings():
             warnings.simplefilter("ignore", ToleranceWarning)
             nodes = None if isinstance(self.topology, Topology) else min(self.nodes, len(y))
-            fit = solve(self._with_names(X), y, problem, nodes, tolerance=tolerance, **self._settings())
+            fit = solving.fit(self._with_names(X), y, problem, nodes, tolerance=tolerance, **self._settings())
         if fit.verdict.outcome == "not converged":
             message = f"after {fit.rounds} rounds, {fit.verdict}: scale the features or increase max_iter"
             warnings.warn(message, ConvergenceWarning, stacklevel=3)

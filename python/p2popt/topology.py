@@ -24,7 +24,7 @@ def _sets_weights(mixing: str) -> bool:
 
 
 class Topology:
-    """A connected graph with a mixing matrix W, which `Swarm`, `solve` and `simulate` accept as `topology`.
+    """A connected graph with a mixing matrix W, which `Swarm`, `fit` and `simulate` accept as `topology`.
 
     Args:
         spec: the graph, such as "ring", "torus:rows=4", "sample:karate" or "file:PATH".

@@ -32,7 +32,7 @@ def solve(game, size=1, force=1, dtype=np.float64, method="cold-vi", node={}, **
     def work(swarm, rank):
         x = np.array(size * np.array(game.start), dtype)
         g = np.zeros_like(x)
-        with p2popt.Node(swarm, x, g, game=True, **{**arguments, **node}) as member:
+        with p2popt.Node(swarm, x, g, kind="variational inequality", **{**arguments, **node}) as member:
             while member.next():
                 g[:] = force * game.operator(x / size, rank)
         return member, x / size

@@ -15,12 +15,12 @@ SWARM = p2popt.Swarm(["tcp://127.0.0.1:1", "tcp://127.0.0.1:2"], rank=0, securit
 CALLS = {
     p2popt.minimize: dict(fun=None, x0=X0, jac=F),
     p2popt.solve_vi: dict(operator=F, x0=X0),
-    p2popt.solve: dict(X=X, y=Y, problem="ridge"),
-    p2popt.compare: dict(X=X, y=Y, problem="ridge", methods=["dgd"]),
-    p2popt.solve_local: dict(problems=[]),
-    p2popt.LocalProblem: dict(dim=4, grad=F[0]),
+    p2popt.fit: dict(X=X, y=Y, problem="ridge"),
+    p2popt.lab.compare: dict(X=X, y=Y, problem="ridge", methods=["dgd"]),
+    p2popt.solve_coupled: dict(problems=[]),
+    p2popt.CoupledProblem: dict(dim=4, gradient=F[0]),
     p2popt.Node: dict(swarm=SWARM, x=X0, g=X0.copy()),
-    p2popt.Averager: dict(swarm=SWARM, layers={"w": 4}),
+    p2popt.averager.Averager: dict(swarm=SWARM, layers={"w": 4}),
     p2popt.Swarm: dict(nodes=2),
     p2popt.simulate: dict(nodes=2),
     p2popt.Topology: dict(spec="ring", nodes=4),
@@ -35,7 +35,7 @@ CALLS = {
     p2popt.keygen: {},
 }
 ANYTHING = {"args", "host", "seat", "_optimiser", "ax"}  # internal, or passed on as they are
-ANY_SHAPE = {(p2popt.compress, "x"), (p2popt.aggregate, "arrays"), (p2popt.LocalProblem, "share")}
+ANY_SHAPE = {(p2popt.compress, "x"), (p2popt.aggregate, "arrays"), (p2popt.CoupledProblem, "share")}
 
 
 def arguments():

@@ -19,15 +19,15 @@ def exact_means(nodes, step):
 
 
 def refuse(_):
-    """A callback for `settle` and `leave` that fails the test if a node tries to send or load a state."""
+    """A callback for `sync` and `leave` that fails the test if a node tries to send or load a state."""
     raise AssertionError("equal states must not travel")
 
 
 def average(swarm, rank=None, steps=2, dtype=np.float32, **arguments):
     """Return the means of the last step, the number of hops, and the bytes that the node has sent."""
-    with p2popt.Averager(swarm, SHAPES, dtype, **arguments) as averager:
+    with p2popt.averager.Averager(swarm, SHAPES, dtype, **arguments) as averager:
         for step in range(steps):
-            assert not averager.settle(refuse, refuse)
+            assert not averager.sync(refuse, refuse)
             layers = gradients(swarm.rank, step, dtype)
             for index in reversed(range(len(layers))):
                 averager.put(index, layers[index])
@@ -87,7 +87,7 @@ def test_the_chosen_number_of_hops_is_the_faster_one(bandwidth, hops):
 def test_error_feedback_delivers_all_entries_of_a_biased_compressor(nodes):
     def node(swarm, rank):
         total, mean = np.zeros(300), np.zeros(300)
-        with p2popt.Averager(swarm, {"x": (300,)}, np.float64) as averager:
+        with p2popt.averager.Averager(swarm, {"x": (300,)}, np.float64) as averager:
             for _ in range(200):
                 averager.put(0, np.linspace(1, 2, 300) * (rank + 1))
                 averager.step()
@@ -111,7 +111,7 @@ def test_exact_unused_and_overflowing_layers():
     def node(swarm, rank):
         names = ["exact", "by key", "rare", "unused", "overflow"]
         means = np.full((5, 50), 7, np.float32)
-        with p2popt.Averager(swarm, dict.fromkeys(names, (50,)), exact=["exact", "rare"]) as averager:
+        with p2popt.averager.Averager(swarm, dict.fromkeys(names, (50,)), exact=["exact", "rare"]) as averager:
             averager.put(0, values)
             averager.put(1, values)
             if rank == 1:
@@ -128,10 +128,10 @@ def test_exact_unused_and_overflowing_layers():
 
 def test_a_mean_names_the_nodes_that_it_leaves_out():
     def node(swarm, rank):
-        with p2popt.Averager(swarm, {"x": (1,)}) as averager:
+        with p2popt.averager.Averager(swarm, {"x": (1,)}) as averager:
             results = [averager.mean([rank, 1])] + ([averager.mean(rank)] if rank != 1 else [])
             outcome = averager.step(bytes([rank]), flag=rank > 0)
-            assert outcome == p2popt.Outcome({0: b"\0", 1: b"\1", 2: b"\2"}, (), False)
+            assert outcome == p2popt.averager.StepResult({0: b"\0", 1: b"\1", 2: b"\2"}, (), False)
             assert averager.step(flag=True).all_flags
             averager.leave(refuse, refuse)
         return [(mean.tolist(), missing) for mean, missing in results]
@@ -152,11 +152,11 @@ def test_the_leader_has_the_most_steps_and_has_not_renounced():
         def take(data):
             state[:] = data
 
-        with p2popt.Averager(swarm, {"x": (1,)}, steps=[4, 9, 4][rank], digest=bytes([rank])) as averager:
-            seen.append((averager.settle(lambda _: state, take), averager.steps, set(state)))
+        with p2popt.averager.Averager(swarm, {"x": (1,)}, steps=[4, 9, 4][rank], digest=bytes([rank])) as averager:
+            seen.append((averager.sync(lambda _: state, take), averager.steps, set(state)))
             state[-1] = 10 + rank
             if rank != 2:
-                averager.renounce()
+                averager.invalidate_state()
             return seen + [(averager.leave(lambda _: state, take), state[-1])]
 
     assert p2popt.simulate(3).run(node) == [[(rank != 1, 9, {1}), (rank != 2, 12)] for rank in range(3)]
@@ -169,10 +169,10 @@ def test_a_node_returns_after_close_and_the_end_names_an_absent_node(caplog):
     simulation = p2popt.simulate(3, compute=1, latency="1ms")
 
     def session(swarm, last):
-        with p2popt.Averager(swarm, {"x": (1,)}) as averager:
+        with p2popt.averager.Averager(swarm, {"x": (1,)}) as averager:
             taken = 0
             while averager.steps < last:
-                taken += averager.settle(lambda _: b"", lambda _: None)
+                taken += averager.sync(lambda _: b"", lambda _: None)
                 averager.step()
             if last == 30:
                 averager.leave(refuse, refuse)
@@ -190,7 +190,7 @@ def test_a_node_returns_after_close_and_the_end_names_an_absent_node(caplog):
 
 def test_a_node_that_leaves_early_says_so(caplog):
     def node(swarm, rank):
-        with p2popt.Averager(swarm, {"x": (1,)}) as averager:
+        with p2popt.averager.Averager(swarm, {"x": (1,)}) as averager:
             for _ in range(1 if rank == 0 else 2):
                 averager.step()
             averager.leave(refuse, refuse)
@@ -203,7 +203,7 @@ def test_a_mean_leaves_out_a_node_with_an_old_state():
     """Node 0 is one step behind the others. Each result is a mean of ranks, and the ranks that it leaves out."""
 
     def node(swarm, rank):
-        with p2popt.Averager(swarm, {"x": (1,)}, steps=min(rank, 1)) as averager:
+        with p2popt.averager.Averager(swarm, {"x": (1,)}, steps=min(rank, 1)) as averager:
             result = averager.mean(rank)
             averager.leave(lambda _: b"", lambda _: None)
             return result
@@ -217,7 +217,7 @@ def test_nodes_with_an_old_state_continue_if_the_leader_fails():
     """
 
     def node(swarm, rank):
-        with p2popt.Averager(swarm, {"x": (1,)}, steps=[9, 5, 4][rank]) as averager:
+        with p2popt.averager.Averager(swarm, {"x": (1,)}, steps=[9, 5, 4][rank]) as averager:
             if rank == 0:
                 return averager.gather(b"").missing
             assert averager.step() is None
@@ -237,7 +237,7 @@ def test_keys_without_effect_are_refused(key, value):
 
 def test_nodes_with_other_layers_are_refused():
     def node(swarm, rank):
-        p2popt.Averager(swarm, {"a": (2 + rank,), "b": (3 - rank,)}).settle(refuse, refuse)
+        p2popt.averager.Averager(swarm, {"a": (2 + rank,), "b": (3 - rank,)}).sync(refuse, refuse)
 
     with pytest.raises(p2popt.Refused, match="layers="):
         p2popt.simulate(2).run(node)
@@ -248,11 +248,11 @@ def test_the_layers_of_an_abandoned_gradient_do_not_count(nodes):
     """A backward pass may fail after its last layers have been sent. Here node 0 sends 100s and then starts again."""
 
     def node(swarm, rank):
-        with p2popt.Averager(swarm, SHAPES) as averager:
-            averager.settle(refuse, refuse)
+        with p2popt.averager.Averager(swarm, SHAPES) as averager:
+            averager.sync(refuse, refuse)
             if rank == 0:
                 averager.put(4, np.full(SHAPES["last"], 100, np.float32))
-                averager.settle(refuse, refuse)
+                averager.sync(refuse, refuse)
             mean = np.ones(SHAPES["last"], np.float32)
             averager.put(4, mean)
             assert averager.step() and averager.get(4, mean)

@@ -28,8 +28,8 @@ def train(swarm, during=lambda steps: None, is_done=lambda outcome: True):
     def take(data):
         state[:] = np.frombuffer(data, np.float32)
 
-    with p2popt.Averager(swarm, SHAPES) as averager:
-        while averager.settle(lambda _: state, take) or state[0] < 30:
+    with p2popt.averager.Averager(swarm, SHAPES) as averager:
+        while averager.sync(lambda _: state, take) or state[0] < 30:
             for index in reversed(range(LAYERS)):
                 averager.put(index, x[index] - swarm.rank)
             during(averager.steps)
@@ -73,9 +73,9 @@ def test_the_steps_keep_their_speed_without_a_failed_node():
     """Node 2 stops after five steps. The others must not wait for the 4 s timeout in each of the remaining 95."""
 
     def node(swarm, rank):
-        with p2popt.Averager(swarm, {"x": (4,)}) as averager:
+        with p2popt.averager.Averager(swarm, {"x": (4,)}) as averager:
             while averager.steps < (5 if rank == 2 else 100):
-                averager.settle(lambda _: b"", lambda _: None)
+                averager.sync(lambda _: b"", lambda _: None)
                 averager.put(0, np.ones(4, np.float32))
                 averager.step()
         return sim.seconds

@@ -149,5 +149,5 @@ def test_a_rare_feature_is_learnt(unit, coefficient):
 def test_a_rare_class_is_not_clipped():
     """One row in 1000 is positive, so its minibatches have about 60 times the usual gradient."""
     rows, labels = np.tile(X[:, :2], (10, 1)), np.arange(20000) % 1000 == 0
-    fit = p2popt.solve(rows * 0.01, labels, "logistic:lambda=0.01", 4, batch=16, rounds=500)
+    fit = p2popt.fit(rows * 0.01, labels, "logistic:lambda=0.01", 4, batch=16, rounds=500)
     assert fit.verdict.clipped_gradients == 0 and fit.x[-1] == pytest.approx(np.log(1e-3), abs=0.5)

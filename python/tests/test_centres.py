@@ -41,7 +41,7 @@ LABELS = {
 def test_the_means_of_the_columns_cost_few_rounds_and_keep_the_model(problem):
     X, scores = table()
     y = LABELS[problem](scores)
-    raw, centred = (p2popt.solve(rows, y, problem, 4, rounds=1000, tolerance="auto") for rows in (X, X - X.mean(0)))
+    raw, centred = (p2popt.fit(rows, y, problem, 4, rounds=1000, tolerance="auto") for rows in (X, X - X.mean(0)))
     assert raw.verdict.outcome == "converged" and raw.rounds <= 2 * centred.rounds
     assert_allclose(raw.value, centred.value, rtol=2e-8)
     assert_allclose(raw.model.predict(X), centred.model.predict(X - X.mean(0)), atol=2e-3)
@@ -52,7 +52,7 @@ def test_the_bound_holds_with_unix_seconds_and_a_constant_column(tolerance):
     X, y = table()
     X[:, 0] = 1.7e9 + 1e4 * X[:, 0]
     X[:, 60] = 2024.1
-    fit = p2popt.solve(X, y, "ridge:lambda=1e-3", 4, rounds=500, tolerance=tolerance)
+    fit = p2popt.fit(X, y, "ridge:lambda=1e-3", 4, rounds=500, tolerance=tolerance)
     assert fit.verdict.outcome == "converged" and fit.verdict.measure == "bound"
     assert fit.value - ridge_optimum(X, y, 1e-3)[1] <= fit.verdict.figure + 1e-12
 
@@ -66,7 +66,7 @@ def test_a_huge_mean_excuses_no_error(mean, penalty, dtype):
     y = X[:, :20] @ random.normal(size=20) / 3 + random.normal(size=ROWS)
     X[:, 0] += mean
     problem = f"ridge:lambda={penalty},intercept=1"
-    fit = p2popt.solve(X, y, problem, 4, rounds=600, tolerance="auto", dtype=dtype)
+    fit = p2popt.fit(X, y, problem, 4, rounds=600, tolerance="auto", dtype=dtype)
     is_right = fit.value <= ridge_optimum(X, y, penalty)[1] * (1 + 1e-4)
     assert is_right or fit.verdict.outcome == "not converged"
 
@@ -75,9 +75,9 @@ def test_a_huge_mean_excuses_no_error(mean, penalty, dtype):
 def test_a_run_without_checks_is_centred_and_begins_at_its_start(method):
     X, y = table()
     solution, least = ridge_optimum(X[:, :20], y, 1e-3)
-    fit = p2popt.solve(X[:, :20], y, "ridge:lambda=1e-3", 4, rounds=400, tolerance=0, method=method)
+    fit = p2popt.fit(X[:, :20], y, "ridge:lambda=1e-3", 4, rounds=400, tolerance=0, method=method)
     assert_allclose(fit.value, least, rtol=1e-8)
-    again = p2popt.solve(X[:, :20], y, "ridge:lambda=1e-3", 1, rounds=1, tolerance=0, method=method, start=solution)
+    again = p2popt.fit(X[:, :20], y, "ridge:lambda=1e-3", 1, rounds=1, tolerance=0, method=method, start=solution)
     assert_allclose(again.x, solution, rtol=1e-6)
 
 
@@ -89,7 +89,7 @@ def test_sparse_rows_with_a_year_need_few_rounds():
     area, year = random.lognormal(7.5, 0.4, rows).round(), random.integers(1900, 2016, rows)
     y = area / 4 + (year - 1900) / 2 + 100 * random.normal(size=levels)[district] + 50 * random.normal(size=rows)
     X = sparse.hstack([np.c_[area, year], sparse.eye(levels).tocsr()[district]]).tocsr()
-    fit = p2popt.solve(X, y, f"ridge:lambda={penalty}", 4, rounds=400, tolerance="auto")
+    fit = p2popt.fit(X, y, f"ridge:lambda={penalty}", 4, rounds=400, tolerance="auto")
     assert fit.verdict.outcome == "converged"
     assert_allclose(fit.value, ridge_optimum(X.toarray(), y, penalty)[1], rtol=1e-7)
 
@@ -99,7 +99,7 @@ def test_a_slowly_converging_data_set_gets_restart_cycles():
     random = np.random.default_rng(1)
     X = 100 * random.normal(size=(300, 3)) @ random.normal(size=(3, 600)) + random.normal(size=(300, 600))
     y = 1e4 * X[:, 0] + random.normal(size=300)
-    fit = p2popt.solve(X, y, "ridge:lambda=1,intercept=no", 4, rounds=600, tolerance="auto")
+    fit = p2popt.fit(X, y, "ridge:lambda=1,intercept=no", 4, rounds=600, tolerance="auto")
     assert fit.verdict.outcome == "converged"
 
 
@@ -118,16 +118,16 @@ def readings(width, features=2):
 def test_a_large_offset_keeps_the_slopes(offset, width, problem, features):
     X, y = readings(width, features)
     y = np.sign(y) if problem == "logistic" else y + 20
-    expected = p2popt.solve(X, y, problem, 3)
+    expected = p2popt.fit(X, y, problem, 3)
     X[:, 0] += offset
-    fit = p2popt.solve(X, y, problem, 3, rounds=500)
+    fit = p2popt.fit(X, y, problem, 3, rounds=500)
     assert fit.verdict.outcome in ("converged", "stationary")
     assert_allclose(fit.x[:2], expected.x[:2], rtol=1e-3)
 
 
 def test_a_large_offset_needs_no_hessian():
     X, y = readings(200)
-    fit = p2popt.solve(X + [1.7e9, 0], y + 20, "least-squares", 3, rounds=500, second_order="no")
+    fit = p2popt.fit(X + [1.7e9, 0], y + 20, "least-squares", 3, rounds=500, second_order="no")
     assert fit.verdict.outcome in ("converged", "stationary")
     assert_allclose(fit.x[:2], ridge_optimum(X, y, 0)[0][:2], rtol=1e-3)
 
@@ -136,7 +136,7 @@ def test_a_large_offset_needs_no_hessian():
 @pytest.mark.parametrize("offset, width", [(1.7e9, 200), (20240301, 30)])
 def test_single_precision_cannot_hold_a_huge_intercept(offset, width):
     X, y = readings(width)
-    fit = p2popt.solve(X + [offset, 0], y + 20, "least-squares", 3, rounds=500, dtype="f32")
+    fit = p2popt.fit(X + [offset, 0], y + 20, "least-squares", 3, rounds=500, dtype="f32")
     assert fit.verdict.outcome == "not converged"
 
 

@@ -27,7 +27,7 @@ def table(is_logistic, slopes=(1, -1, 0.5)):
 
 def fit(X, y, problem, **settings):
     usual = {"max-byzantine": 1, "shard": "contiguous", "rounds": 200, "tolerance": 0}
-    return p2popt.solve(X, y, problem, SITES, **{**usual, **settings})
+    return p2popt.fit(X, y, problem, SITES, **{**usual, **settings})
 
 
 def loss(u, y, is_logistic):
@@ -110,7 +110,7 @@ def test_a_cell_of_9999_does_not_hide_the_error_of_a_logistic_model():
     """The two cells give their column a huge curvature. A Newton step then finds only a small error."""
     X, y = table(True, slopes=(3, 3, 0))
     X[[np.argmax(y == 0), ROWS + np.argmax(y[ROWS:] == 0)], 0] = -9999
-    start = np.insert(p2popt.solve(X[:, 1:], y, "logistic").x, 0, 0)
+    start = np.insert(p2popt.fit(X[:, 1:], y, "logistic").x, 0, 0)
     result = fit(X, y, "logistic", start=start, step=1e-12, rounds=1)
     assert result.verdict.figure >= error(X, y, result.x, range(SITES), is_logistic=True) > 0.3
     assert result.verdict.outcome == "not converged"
@@ -204,7 +204,7 @@ def test_a_swarm_with_too_many_sets_tests_its_losses():
     a constant's.
     """
     X, y = table(False)
-    result = p2popt.solve(X, y, "least-squares", 20, max_byzantine=3, shard="contiguous", rounds=30, tolerance=0)
+    result = p2popt.fit(X, y, "least-squares", 20, max_byzantine=3, shard="contiguous", rounds=30, tolerance=0)
     losses, constant = ((u - y).reshape(20, -1) ** 2 for u in (X @ result.x[:-1] + result.x[-1], y.mean()))
     sets = (list(s) for s in itertools.combinations(range(20), 17))
     assert (result.verdict.measure, result.verdict.proof) == ("loss-ratio", "given")
@@ -249,7 +249,7 @@ def play(noises):
 
     def player(swarm, rank):
         x, g, random = np.ones(2), np.zeros(2), np.random.default_rng(rank)
-        with p2popt.Node(swarm, x, g, game=True) as node:
+        with p2popt.Node(swarm, x, g, kind="variational inequality") as node:
             while node.next():
                 g[:] = ROTATION @ (x - CENTRES[rank]) + noises[rank] * random.normal(size=2)
         return x, node.verdict

@@ -1,4 +1,4 @@
-"""p2popt.compare: agreement with p2popt-lab compare, and comparisons that include custom code."""
+"""p2popt.lab.compare: agreement with p2popt-lab compare, and comparisons that include custom code."""
 
 import json
 import math
@@ -20,7 +20,7 @@ COLD = "cold:step={0.5},gossip=0.5,dual=0.5"
 
 
 def compare(methods, **arguments):
-    return p2popt.compare(X, Y, PROBLEM, methods=methods, **{**BUDGET, **arguments})
+    return p2popt.lab.compare(X, Y, PROBLEM, methods=methods, **{**BUDGET, **arguments})
 
 
 def tool(folder, methods, **options):
@@ -61,7 +61,7 @@ def test_python_and_the_tool_agree(options, tmp_path):
 def test_the_settings_of_a_standing_repeat_its_first_score():
     entry = dict(method="ef21", compressor=TopK, topology="star")
     first = compare([entry], shard="dirichlet", measure="value").standings["ef21 + py-topk"]
-    assert p2popt.solve(X, Y, **first.settings).value == first.scores[0] != first.scores[1]
+    assert p2popt.fit(X, Y, **first.settings).value == first.scores[0] != first.scores[1]
 
 
 def test_tuning_passes_over_refused_values_and_divergences():

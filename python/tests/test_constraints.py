@@ -153,7 +153,7 @@ def test_nodes_with_different_constraints_are_refused(other):
         rows = other if rank else Linear([1, 0], 1, 5)
         return p2popt.minimize(SQUARES[0], [0, 0], jac=True, constraints=rows, swarm=swarm)
 
-    with pytest.raises(p2popt.Refused, match="with constraints.*solve_local"):
+    with pytest.raises(p2popt.Refused, match="with constraints.*solve_coupled"):
         p2popt.simulate(2).run(work)
 
 
@@ -161,7 +161,7 @@ def test_nodes_with_different_constraints_are_refused(other):
     "keywords, message",
     [
         ({"constraints": {"type": "eq", "fun": sum}}, "contains a dict: expected a scipy.optimize.LinearConstraint"),
-        ({"constraints": optimize.NonlinearConstraint(sum, 0, 1)}, "contains a NonlinearConstraint.*solve_local"),
+        ({"constraints": optimize.NonlinearConstraint(sum, 0, 1)}, "contains a NonlinearConstraint.*solve_coupled"),
         ({"constraints": Linear([1, 1, 1], 0, 1)}, r"shape \(1, 3\): expected 2 columns"),
         ({"constraints": Linear(np.eye(2), [0, 2], 1)}, "row 1 of the constraints has the limits 2.0 and 1.0"),
         ({"constraints": Linear([[1, 1], [0, np.inf]], 0, 1)}, "row 1 .* finite coefficients"),

@@ -18,7 +18,7 @@ Y = X[:, 0] + RANDOM.normal(size=80) > 0
 
 
 def solve(problem="logistic:lambda=0.1", **settings):
-    return p2popt.solve(
+    return p2popt.fit(
         X, Y, problem, **dict(nodes=2, method="gd", topology="star", rounds=20, tolerance=0, search="no") | settings
     )
 
@@ -46,7 +46,7 @@ def test_a_copy_of_a_model_predicts_the_same(clone, problem, tmp_path):
 
 
 def test_a_model_that_predicts_nothing_keeps_its_file(clone, tmp_path):
-    model = p2popt.solve(X[:2], Y[:2], "consensus", 2, method="gd", topology="star", rounds=2, tolerance=0).model
+    model = p2popt.fit(X[:2], Y[:2], "consensus", 2, method="gd", topology="star", rounds=2, tolerance=0).model
     other = clone(clone(model))
     assert (other.kind, repr(other), other.arrays) == ("none", repr(model), [])
     assert files_of(other, tmp_path / "other") == files_of(model, tmp_path / "model")
@@ -88,15 +88,17 @@ def test_a_table_of_coefficients_can_be_copied(clone):
 
 def test_a_comparison_can_be_copied(clone):
     methods = ["gd:step={0.5}", "dgd:step={0.5}"]
-    result = p2popt.compare(X, Y, "logistic:lambda=0.1", methods=methods, nodes=2, rounds=5, candidates=1, seeds=2)
+    result = p2popt.lab.compare(
+        X, Y, "logistic:lambda=0.1", methods=methods, nodes=2, rounds=5, candidates=1, seeds=2
+    )
     other = clone(result)
     assert repr(other.standings) == repr(result.standings)
     assert all(other.table(form) == result.table(form) for form in ("text", "markdown", "latex"))
 
 
 def test_the_results_of_nodes_can_be_copied(clone):
-    verdict = p2popt.solve(X, Y, "ridge", rounds=1, tolerance=0).verdict
-    local = p2popt.LocalResult(np.ones(1), "rounds", 1, 0, 2, 3, verdict, np.ones(1), np.ones(2))
+    verdict = p2popt.fit(X, Y, "ridge", rounds=1, tolerance=0).verdict
+    local = p2popt.CoupledResult(np.ones(1), "rounds", 1, 0, 2, 3, verdict, np.ones(1), np.ones(2))
     for result in local, p2popt.Report(*range(11), (1,)):
         assert repr(clone(result)) == repr(result)
 

@@ -35,12 +35,14 @@ def invite():
 
 def solve():
     SwarmRun._add_row = lambda *_: interrupt_once()
-    p2popt.solve(np.eye(4), np.arange(4.0), "ridge", 2, method="cold", rounds=ENDLESS, tolerance=0)
+    p2popt.fit(np.eye(4), np.arange(4.0), "ridge", 2, method="cold", rounds=ENDLESS, tolerance=0)
 
 
-def solve_local():
-    interrupting = p2popt.LocalProblem(1, lambda w, t: interrupt_once() or t, share=[1])
-    p2popt.solve_local([interrupting, p2popt.LocalProblem(1, lambda w, t: t, share=[1])], rounds=ENDLESS, tolerance=0)
+def solve_coupled():
+    interrupting = p2popt.CoupledProblem(1, lambda w, t: interrupt_once() or t, share=[1])
+    p2popt.solve_coupled(
+        [interrupting, p2popt.CoupledProblem(1, lambda w, t: t, share=[1])], rounds=ENDLESS, tolerance=0
+    )
 
 
 def simulate():
@@ -71,7 +73,7 @@ def minimize_in_process():
 
 
 @pytest.mark.parametrize(
-    "call", [start, invite, solve, solve_local, simulate, minimize, solve_vi, minimize_in_process]
+    "call", [start, invite, solve, solve_coupled, simulate, minimize, solve_vi, minimize_in_process]
 )
 def test_a_signal_of_another_thread_ends_the_call(call):
     def in_child():

@@ -149,7 +149,7 @@ def test_a_script_catches_an_interrupt_within_a_round(place, continues, monkeypa
     warning that its model may differ.
     """
 
-    def step(averager, *arguments, original=p2popt.Averager.step, **keywords):
+    def step(averager, *arguments, original=p2popt.averager.Averager.step, **keywords):
         return (interrupt if averager.swarm.rank in waiting else original)(averager, *arguments, **keywords)
 
     def node(swarm, rank):
@@ -163,7 +163,7 @@ def test_a_script_catches_an_interrupt_within_a_round(place, continues, monkeypa
         return (training.until(STEPS) if continues or rank != 1 else training).result()
 
     waiting = []
-    monkeypatch.setattr(p2popt.Averager, "step", step)
+    monkeypatch.setattr(p2popt.averager.Averager, "step", step)
     results = simulated(node)
     assert are_equal(results[::2]) and are_equal(results) == continues == ("its model may differ" not in caplog.text)
 

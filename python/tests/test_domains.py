@@ -35,7 +35,7 @@ def test_a_check_discards_a_point_without_a_gradient():
         price = (5000 / x.sum()) ** (1 / 1.1)
         return np.eye(5)[i] * (cost + (x / 5) ** (1 / beta) - price * (1 - x / (1.1 * x.sum())))
 
-    x, verdict = solve(5, "cold-vi", cournot, [1e5] * 5, game=True, lower=0)
+    x, verdict = solve(5, "cold-vi", cournot, [1e5] * 5, kind="variational inequality", lower=0)
     assert verdict.outcome == "converged"
     assert_allclose(x, [36.93, 41.82, 43.71, 42.66, 39.18], rtol=1e-3)
 
@@ -73,7 +73,7 @@ def test_a_run_fails_if_no_step_back_helps(method):
         solve(2, method, broken, [5.0], swarm={"rounds": 500})
 
 
-@pytest.mark.parametrize("constants", [{}, {"smoothness": 30, "convexity": 0.1}])
+@pytest.mark.parametrize("constants", [{}, {"smoothness": 30, "strong_convexity": 0.1}])
 @pytest.mark.parametrize("method", METHODS)
 def test_no_gradient_is_asked_outside_the_bounds(method, constants):
     curvature, lower, upper = np.array([30, 1, 0.1]), np.array([0.3, 0.7, -9]), np.array([0.9, 4.1, 0.1])
@@ -114,6 +114,8 @@ def test_an_entry_at_its_cap_leaves_no_gap_and_hides_none(subsidy):
         return 1 + x[0], 1 + 3 * x[1], -subsidy
 
     limit = {"rounds": 1000, "tolerance": "auto"}
-    x, verdict = solve(2, "cold-vi", times, [0, 1, 0], swarm=limit, game=True, set="simplex", upper=[1, 1, 0.2])
+    x, verdict = solve(
+        2, "cold-vi", times, [0, 1, 0], swarm=limit, kind="variational inequality", set="simplex", upper=[1, 1, 0.2]
+    )
     assert (verdict.outcome == "converged") == (abs(x - [0.6, 0.2, 0.2]).max() < 1e-3)
     assert verdict.outcome == "converged" or subsidy > 1

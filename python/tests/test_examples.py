@@ -54,7 +54,7 @@ def test_the_page_on_own_code_runs_and_its_methods_converge():
     assert max(names[run].gap for run in ("cold", "ef21", "diana")) < 1e-6 and names["robust"].gap < 1e-2
     np.testing.assert_allclose(names["models"], [np.linalg.lstsq(names["X"], names["y"], None)[0]] * 4, atol=1e-6)
     spec = "cold:step=2,gossip=0.5,dual=0.5"
-    built_in = p2popt.solve(names["X"], names["y"], method=spec, compressor="qinf:bits=4", **names["task"])
+    built_in = p2popt.fit(names["X"], names["y"], method=spec, compressor="qinf:bits=4", **names["task"])
     np.testing.assert_allclose(names["cold"].x, built_in.x, atol=1e-12)
 
 

@@ -76,7 +76,7 @@ def test_a_service_keeps_its_digits_and_follows_a_change():
 
     def work(swarm, rank):
         x, g = np.zeros(2), np.zeros(2)
-        with p2popt.Node(swarm, x, g, game=True, lower=0) as node:
+        with p2popt.Node(swarm, x, g, kind="variational inequality", lower=0) as node:
             while node.next():
                 g[:] = x[0] - x[1] + rank, x[0] - (2 if node.round < 2500 else 50)
                 if node.round == 3500:

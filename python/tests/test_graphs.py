@@ -154,7 +154,7 @@ def test_the_use_of_both_directions_is_reported(topology, method, is_reported, c
     options = f"-n 4 -t {topology} --method {method} -p ridge:lambda=1 -d csv:label=y:rows.csv"
     done = command(f"run --transport sim -o out {options}")
     network = done.stdout.partition("\nNetwork")[2].partition("\nMethod")[0]
-    p2popt.solve(A[:, :-1], y, "ridge:lambda=1", 4, topology=topology, method=method).model.save("model.json")
+    p2popt.fit(A[:, :-1], y, "ridge:lambda=1", 4, topology=topology, method=method).model.save("model.json")
     for text in command(f"init -o swarm {options}").stderr, done.stderr, network, caplog.text:
         assert ("in both directions" in text) == is_reported, text
     for path in "out/model.json", "model.json":

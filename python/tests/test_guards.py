@@ -27,7 +27,7 @@ def run(gradient, start, swarm={}, nodes=2, **options):
 def test_a_goal_that_has_overflowed_is_not_met():
     """The start at 1e300 makes the automatic tolerance overflow, which must not count as meeting it."""
     swarm = {"method": "cold:step=0.01", "rounds": 200, "tolerance": "auto"}
-    _, node = run(lambda x, rank, _: 1e-150 * (x - rank), [1e300], swarm, smoothness=1, convexity=1e-150)
+    _, node = run(lambda x, rank, _: 1e-150 * (x - rank), [1e300], swarm, smoothness=1, strong_convexity=1e-150)
     assert node.verdict.outcome == "not converged"
 
 
@@ -65,7 +65,7 @@ def test_a_run_leaves_a_saddle_as_soon_as_a_trial_point_shows_it():
 CENTRES = np.random.default_rng(0).uniform(1, 2, (2, 5)).astype(np.float32)
 
 
-@pytest.mark.parametrize("constants", [{"smoothness": 2}, {"convexity": 0.5}])
+@pytest.mark.parametrize("constants", [{"smoothness": 2}, {"strong_convexity": 0.5}])
 def test_single_precision_with_given_constants_converges(constants):
     swarm = {"rounds": 1000, "tolerance": "auto"}
     x, node = run(lambda x, rank, _: x.astype(np.float32) - CENTRES[rank], np.zeros(5), swarm, **constants)
@@ -84,7 +84,7 @@ def test_a_service_without_a_solution_does_not_overflow():
             node.stop()
         return 1
 
-    assert run(operator, np.zeros(1, np.float32), {"rounds": "unlimited"}, game=True)[0] < -1e19
+    assert run(operator, np.zeros(1, np.float32), {"rounds": "unlimited"}, kind="variational inequality")[0] < -1e19
 
 
 def test_a_narrow_interval_does_not_spoil_the_sketch():
@@ -107,7 +107,7 @@ def test_a_narrow_interval_does_not_spoil_the_sketch():
 def play(operator, start, step, rounds, **options):
     """Return the outcome of a run with a fixed step size, which disables the restart cycles."""
     swarm = {"method": f"cold-vi:step={step}", "rounds": rounds, "tolerance": "auto"}
-    return run(lambda x, *_: operator(x), start, swarm, game=True, **options)[1].verdict.outcome
+    return run(lambda x, *_: operator(x), start, swarm, kind="variational inequality", **options)[1].verdict.outcome
 
 
 def test_a_weak_entry_that_is_not_solved_gives_no_success():
@@ -127,7 +127,9 @@ def test_a_check_tries_0_for_an_entry_that_tends_to_it():
 
 def test_a_huge_condition_number_excuses_no_error():
     """The declared smoothness is 1e20 times too large, so the steps are too short to move x."""
-    _, node = run(lambda x, *_: x - 1, [5.0], {"rounds": 200, "tolerance": "auto"}, smoothness=1e20, convexity=1)
+    _, node = run(
+        lambda x, *_: x - 1, [5.0], {"rounds": 200, "tolerance": "auto"}, smoothness=1e20, strong_convexity=1
+    )
     assert node.verdict.outcome == "not converged"
 
 
@@ -149,7 +151,7 @@ def test_the_sums_of_a_checkpoint_give_no_verdict_on_other_data():
 
     def work(swarm, rank, centre, state=None):
         x, g, saved = np.zeros(1), np.zeros(1), {}
-        with p2popt.Node(swarm, x, g, state=state, smoothness=2, convexity=1) as node:
+        with p2popt.Node(swarm, x, g, state=state, smoothness=2, strong_convexity=1) as node:
             while node.next():
                 if state is None and node.round > 0 and node.round not in saved:
                     saved[node.round] = node.state()
@@ -177,7 +179,7 @@ def test_a_bound_that_stalls_near_its_floor_is_accepted():
 
     swarm = {"method": "cold", "topology": "ring", "rounds": 3000, "tolerance": "auto"}
     box = {"lower": np.array([0.3, 0.7, -9]), "upper": np.array([0.9, 4.1, 0.1])}
-    x, node = run(gradient, [-2.0, 8, -20], swarm, nodes=3, smoothness=30, convexity=0.1, **box)
+    x, node = run(gradient, [-2.0, 8, -20], swarm, nodes=3, smoothness=30, strong_convexity=0.1, **box)
     assert node.verdict.outcome == "converged"
     assert_allclose(x, [0.5, 0.7, 0.1], rtol=1e-6)
 
@@ -196,7 +198,7 @@ def test_probes_that_have_left_the_domain_become_shorter():
 
 def test_a_game_reaches_a_solution_with_an_entry_at_0():
     swarm = {"rounds": 400, "tolerance": "auto"}
-    x, node = run(lambda x, rank, _: [x[1], 1 + rank - x[0]], [3.0, 1], swarm, game=True)
+    x, node = run(lambda x, rank, _: [x[1], 1 + rank - x[0]], [3.0, 1], swarm, kind="variational inequality")
     assert node.verdict.outcome == "converged" and x[1] == 0
 
 
@@ -204,14 +206,14 @@ def test_a_loose_tolerance_does_not_loosen_the_residual_of_a_wide_table():
     """With 130 columns for 40 rows, the fit can be exact, and it must be so even with a tolerance of 10."""
     random = np.random.default_rng(0)
     rows, labels = random.normal(size=(40, 130)), random.normal(size=40)
-    fit = p2popt.solve(rows, labels, "least-squares:intercept=no", 2, method="gd", tolerance=10, rounds=2000)
+    fit = p2popt.fit(rows, labels, "least-squares:intercept=no", 2, method="gd", tolerance=10, rounds=2000)
     assert_allclose(rows @ fit.x, labels, atol=1e-6)
 
 
 def test_minibatches_that_have_learnt_nothing_give_no_success():
     """Each row occurs with both labels, so the initial point is the solution."""
     rows = np.repeat(np.random.default_rng(0).normal(size=(20, 2)), 2, axis=0)
-    fit = p2popt.solve(rows, np.tile([1.0, -1], 20), "least-squares", 2, batch=1, rounds=50)
+    fit = p2popt.fit(rows, np.tile([1.0, -1], 20), "least-squares", 2, batch=1, rounds=50)
     assert fit.verdict.no_better and fit.verdict.outcome == "not converged"
 
 
@@ -225,7 +227,7 @@ def test_traces_in_unused_strategies_do_not_delay_a_game():
 def test_an_exact_fit_need_not_stall_before_it_ends():
     """The labels have no noise, so f* = 0. The limit is empirical: the run takes about 135 rounds."""
     rows = np.random.default_rng(0).normal(size=(40, 3))
-    fit = p2popt.solve(
+    fit = p2popt.fit(
         rows, rows @ [1, 2, 3], "least-squares:intercept=no", 2, method="nids", rounds=3000, tolerance="auto"
     )
     assert fit.verdict.outcome == "converged" and fit.rounds < 160

@@ -11,7 +11,7 @@ import numpy as np
 import pytest
 
 import p2popt
-from p2popt import LocalProblem, solve_local
+from p2popt import CoupledProblem, solve_coupled
 
 pytest.importorskip("scipy")
 import local_problems as problems
@@ -22,17 +22,17 @@ WISHES = np.array([3.0, 5.0, 10.0])
 
 def consumer(wish, **more):
     """Return a node with the cost (x - wish)^2 / 2, given by its prox, that contributes 4 to a common budget."""
-    return LocalProblem(1, lambda w, t: (wish + w * t) / (1 + w), **{"share": [4], **more})
+    return CoupledProblem(1, lambda w, t: (wish + w * t) / (1 + w), **{"share": [4], **more})
 
 
 def test_the_defaults_meet_a_budget_and_leave_a_large_one_unused():
     """The wishes add up to 18. With a budget of 3 * 4, each node gives up 2, whereas 3 * 7 satisfies them all."""
-    results = solve_local([consumer(wish) for wish in WISHES])
+    results = solve_coupled([consumer(wish) for wish in WISHES])
     assert np.allclose([r.x[0] for r in results], WISHES - 2, atol=1e-5)
     assert all(r.end == "tolerance" and r.residual <= 1e-6 and r.nodes == 3 for r in results)
-    results = solve_local([consumer(wish, share=[7]) for wish in WISHES], transport="inproc", tolerance="auto")
+    results = solve_coupled([consumer(wish, share=[7]) for wish in WISHES], transport="inproc", tolerance="auto")
     assert np.allclose([r.x[0] for r in results], WISHES, rtol=1e-10)
-    assert solve_local([consumer(9)])[0].x == pytest.approx(4, rel=1e-5)
+    assert solve_coupled([consumer(9)])[0].x == pytest.approx(4, rel=1e-5)
 
 
 def test_gradients_with_bounds_and_private_entries():
@@ -44,11 +44,11 @@ def test_gradients_with_bounds_and_private_entries():
         parts.append(
             problems.Part(H, c, np.eye(5), -0.5 * (np.arange(5) < dim), 0.5 * (np.arange(5) < dim), copies, [0])
         )
-        cost = {"grad": lambda x, H=H[:dim, :dim], c=c[:dim]: H @ x + c, "smoothness": np.linalg.norm(H, 2)}
-        nodes.append(LocalProblem(dim, **cost, lo=-0.5, hi=[0.5] * dim, share=[0], shared=1, copies=copies))
+        cost = {"gradient": lambda x, H=H[:dim, :dim], c=c[:dim]: H @ x + c, "smoothness": np.linalg.norm(H, 2)}
+        nodes.append(CoupledProblem(dim, **cost, lower=-0.5, upper=[0.5] * dim, share=[0], shared=1, copies=copies))
     best = problems.with_budgets(parts, []).best
     assert np.isclose(abs(best), 0.5).any() and best[:, 0].sum() == pytest.approx(0)
-    for i, result in enumerate(solve_local(nodes, topology="path")):
+    for i, result in enumerate(solve_coupled(nodes, topology="path")):
         assert np.allclose(result.x, best[i, : 3 + i], atol=1e-5)
 
 
@@ -56,9 +56,9 @@ def test_slow_gradient_steps_on_a_private_entry_are_not_reached():
     """The private entry x[1] has a curvature of 1e-4, so it moves little per round while still far from
     its optimum.
     """
-    nodes = [LocalProblem(2, grad=lambda x: [x[0], 1e-4 * (x[1] - 1)], smoothness=1, share=[1])] * 2
+    nodes = [CoupledProblem(2, gradient=lambda x: [x[0], 1e-4 * (x[1] - 1)], smoothness=1, share=[1])] * 2
     with pytest.warns(p2popt.ToleranceWarning, match="not converged"):
-        assert solve_local(nodes, rounds=60, tolerance=1e-6)[0].end == "rounds"
+        assert solve_coupled(nodes, rounds=60, tolerance=1e-6)[0].end == "rounds"
 
 
 def test_each_process_runs_its_own_node(tmp_path):
@@ -73,15 +73,15 @@ def test_each_process_runs_its_own_node(tmp_path):
 
 def test_errors_of_a_run():
     with pytest.raises(p2popt.Diverged, match="budget 0 cannot be met: the nodes miss it by at least 2; raise"):
-        solve_local([LocalProblem(1, grad=lambda x: x, smoothness=1, lo=5, share=[4])] * 2)
+        solve_coupled([CoupledProblem(1, gradient=lambda x: x, smoothness=1, lower=5, share=[4])] * 2)
     with pytest.raises(ZeroDivisionError):
-        solve_local([LocalProblem(1, lambda w, t: 1 / 0, share=[1])] * 2)
+        solve_coupled([CoupledProblem(1, lambda w, t: 1 / 0, share=[1])] * 2)
     with pytest.raises(p2popt.InvalidArgument, match=r"the result of solve has the shape \(2,\)"):
-        solve_local([LocalProblem(1, lambda w, t: [1, 2], share=[1])] * 2)
+        solve_coupled([CoupledProblem(1, lambda w, t: [1, 2], share=[1])] * 2)
     with pytest.raises(p2popt.Error, match="entry 0 of the result of solve is not finite"):
-        solve_local([LocalProblem(1, lambda w, t: [np.nan], share=[1])] * 2)
+        solve_coupled([CoupledProblem(1, lambda w, t: [np.nan], share=[1])] * 2)
     with pytest.raises(p2popt.Refused, match="equalities"):
-        solve_local([consumer(1), consumer(1, equalities=1)])
+        solve_coupled([consumer(1), consumer(1, equalities=1)])
 
 
 @pytest.mark.parametrize(
@@ -95,12 +95,12 @@ def test_errors_of_a_run():
 )
 def test_other_settings_are_refused(settings, message):
     with pytest.raises(p2popt.NotSupported, match=message):
-        solve_local([consumer(1)] * 6, **settings)
+        solve_coupled([consumer(1)] * 6, **settings)
 
 
 def test_admm_refuses_a_common_vector():
     with pytest.raises(p2popt.NotSupported, match="needs a problem with per-node variables"):
-        p2popt.solve(np.eye(4), [0, 1, 0, 1], "logistic:lambda=1", 2, method="admm")
+        p2popt.fit(np.eye(4), [0, 1, 0, 1], "logistic:lambda=1", 2, method="admm")
 
 
 @pytest.mark.parametrize(
@@ -116,14 +116,14 @@ def test_admm_refuses_a_common_vector():
         ({"copies": [(0, 1, 0)]}, "copy 0: node is 1: expected a neighbour of node 1"),
         ({"copies": [(0, 0, 0)] * 2}, "entry 0 has two copies of node 0"),
         ({"smoothness": 0}, "smoothness is 0"),
-        ({"lo": 1, "hi": 0}, "entry 0: lo is 1 and hi is 0"),
+        ({"lower": 1, "upper": 0}, "entry 0: lo is 1 and hi is 0"),
         ({"solve": min}, "solve and grad: expected exactly one"),
     ],
 )
 def test_a_wrong_table_is_named(members, message):
-    cost = {"grad": lambda x: x, "smoothness": 1}
+    cost = {"gradient": lambda x: x, "smoothness": 1}
     with pytest.raises(p2popt.InvalidArgument, match=message):
-        solve_local([LocalProblem(1, **cost, shared=1), LocalProblem(2, **{**cost, "shared": 2, **members})])
+        solve_coupled([CoupledProblem(1, **cost, shared=1), CoupledProblem(2, **{**cost, "shared": 2, **members})])
 
 
 # ---- examples

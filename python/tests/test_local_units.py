@@ -8,7 +8,7 @@ import numpy as np
 import pytest
 
 import p2popt
-from p2popt import LocalProblem, solve_local
+from p2popt import CoupledProblem, solve_coupled
 
 pytest.importorskip("scipy")
 import local_problems as problems
@@ -57,7 +57,7 @@ def generators(loads=LOADS, power=1, money=1, equalities=1):
         return np.clip(best, LO[i] * power, HI[i] * power)
 
     parts = [functools.partial(solve, i) for i in range(6)]
-    return [LocalProblem(1, part, share=[load * power], equalities=equalities) for part, load in zip(parts, loads)]
+    return [CoupledProblem(1, part, share=[load * power], equalities=equalities) for part, load in zip(parts, loads)]
 
 
 def error_of(results, loads=LOADS, power=1):
@@ -66,13 +66,13 @@ def error_of(results, loads=LOADS, power=1):
 
 @pytest.mark.parametrize("power, money", UNITS)
 def test_the_price_is_the_marginal_cost(power, money):
-    results = solve_local(generators(power=power, money=money))
+    results = solve_coupled(generators(power=power, money=money))
     assert all(r.end == "tolerance" for r in results) and error_of(results, power=power) < 1e-3
     assert np.allclose([r.prices[0] * power / money for r in results], -marginal_cost(LOADS), rtol=1e-5)
 
 
 def test_a_budget_that_is_not_used_up_has_the_price_0():
-    assert [r.prices[0] for r in solve_local(generators(equalities=0))] == [0] * 6
+    assert [r.prices[0] for r in solve_coupled(generators(equalities=0))] == [0] * 6
 
 
 def test_a_given_penalty_replaces_the_search():
@@ -82,7 +82,7 @@ def test_a_given_penalty_replaces_the_search():
         weights.append(w[0])
         return (5 + w * t) / (1 + w)
 
-    solve_local([LocalProblem(1, solve, share=[1])] * 3, method="admm:penalty=7", rounds=1, tolerance=0)
+    solve_coupled([CoupledProblem(1, solve, share=[1])] * 3, method="admm:penalty=7", rounds=1, tolerance=0)
     assert weights == pytest.approx([7] * 9)  # two calls measure the size of x, and one is the round
 
 
@@ -90,7 +90,7 @@ def test_a_given_penalty_replaces_the_search():
 def test_a_wrong_penalty_gives_no_false_success(penalty):
     with warnings.catch_warnings():
         warnings.simplefilter("ignore", p2popt.ToleranceWarning)
-        results = solve_local(generators(), method=f"admm:penalty={penalty}", rounds=1000, tolerance=1e-6)
+        results = solve_coupled(generators(), method=f"admm:penalty={penalty}", rounds=1000, tolerance=1e-6)
     assert results[0].end != "tolerance" or error_of(results) < 0.05
 
 
@@ -104,7 +104,7 @@ def test_a_solver_may_refuse_the_weights_of_the_search():
             raise ValueError("ill-conditioned")
         return (5 + w * t) / (1 + w)
 
-    assert solve_local([LocalProblem(1, solve, share=[1])] * 3)[0].x == pytest.approx(1, rel=1e-5)
+    assert solve_coupled([CoupledProblem(1, solve, share=[1])] * 3)[0].x == pytest.approx(1, rel=1e-5)
 
 
 def follower(rank, wish, size=1.0):
@@ -115,11 +115,11 @@ def follower(rank, wish, size=1.0):
     def solve(w, t):
         return (curvature * wish * np.asarray(size) + w * t) / (curvature + w)
 
-    return LocalProblem(np.size(size), solve, shared=np.size(size), copies=copies)
+    return CoupledProblem(np.size(size), solve, shared=np.size(size), copies=copies)
 
 
 def test_a_node_whose_entries_and_multipliers_tend_to_0_ends():
-    results = solve_local([follower(rank, wish) for rank, wish in enumerate((-1, 1, 0))], topology="path")
+    results = solve_coupled([follower(rank, wish) for rank, wish in enumerate((-1, 1, 0))], topology="path")
     assert results[0].end == "tolerance" and abs(results[2].x[0]) < 1e-6
 
 
@@ -129,7 +129,7 @@ def test_a_large_entry_does_not_hide_the_error_of_a_small_one(ratio):
     with warnings.catch_warnings():
         warnings.simplefilter("ignore", p2popt.ToleranceWarning)
         nodes = [follower(rank, wish, size) for rank, wish in enumerate((1, 2, 6))]
-        results = solve_local(nodes, topology="path", rounds=1000, tolerance=1e-6)
+        results = solve_coupled(nodes, topology="path", rounds=1000, tolerance=1e-6)
     assert results[0].end != "tolerance" or np.allclose([r.x / size for r in results], 3, rtol=1e-3)
 
 
@@ -137,11 +137,11 @@ def test_a_large_entry_does_not_hide_the_error_of_a_small_one(ratio):
 def test_gradient_steps_in_other_units(length, money):
     def consumer(wish):
         curvature = money / length**2
-        return LocalProblem(
-            1, grad=lambda x: curvature * (x - wish * length), smoothness=curvature, share=[4 * length]
+        return CoupledProblem(
+            1, gradient=lambda x: curvature * (x - wish * length), smoothness=curvature, share=[4 * length]
         )
 
-    results = solve_local([consumer(wish) for wish in (3, 5, 10)])
+    results = solve_coupled([consumer(wish) for wish in (3, 5, 10)])
     assert results[0].end == "tolerance" and np.allclose([r.x[0] / length for r in results], [1, 3, 8], rtol=1e-5)
 
 
@@ -151,34 +151,34 @@ FEW = {"rounds": 3, "tolerance": 0}
 
 
 def test_a_warm_start_stays_at_the_solution_of_budgets_and_of_copies():
-    assert error_of(solve_local(generators(), start=solve_local(generators()), **FEW)) < 1e-3
-    assert error_of(solve_local(generators(), **FEW)) > 1
+    assert error_of(solve_coupled(generators(), start=solve_coupled(generators()), **FEW)) < 1e-3
+    assert error_of(solve_coupled(generators(), **FEW)) > 1
     nodes = [follower(rank, np.array([wish, 1, -wish]), np.ones(3)) for rank, wish in enumerate((1, 2, 6))]
-    again = solve_local(nodes, topology="path", start=solve_local(nodes, topology="path"), **FEW)
+    again = solve_coupled(nodes, topology="path", start=solve_coupled(nodes, topology="path"), **FEW)
     assert np.allclose([r.x for r in again], [3, 1, -3], rtol=1e-5)
 
 
 def test_warm_starts_follow_a_changing_load_in_fewer_rounds():
-    results, warm, cold = solve_local(generators()), 0, 0
+    results, warm, cold = solve_coupled(generators()), 0, 0
     for hour in range(1, 7):
         loads = LOADS * (1 + 0.01 * np.sin(hour + np.arange(6)))
-        results = solve_local(generators(loads), start=results)
+        results = solve_coupled(generators(loads), start=results)
         assert results[0].end == "tolerance" and error_of(results, loads) < 1e-3
-        warm, cold = warm + results[0].rounds, cold + solve_local(generators(loads))[0].rounds
+        warm, cold = warm + results[0].rounds, cold + solve_coupled(generators(loads))[0].rounds
     print("rounds", warm, cold)
     assert warm < cold
 
 
 def test_only_some_nodes_have_a_warm_start():
-    earlier, nodes = solve_local(generators(1.1 * LOADS)), generators()
+    earlier, nodes = solve_coupled(generators(1.1 * LOADS)), generators()
     with p2popt.simulate(6) as sim:
         results = sim.run(lambda swarm, rank: nodes[rank].run(swarm, start=earlier[rank] if rank < 3 else None))
     assert results[0].end == "tolerance" and error_of(results) < 1e-3
 
 
 def test_a_warm_start_of_another_problem_is_refused():
-    earlier = solve_local(generators())
+    earlier = solve_coupled(generators())
     with pytest.raises(p2popt.InvalidArgument, match="the same sizes and the same graph"):
-        solve_local(generators(), topology="complete", start=earlier)
+        solve_coupled(generators(), topology="complete", start=earlier)
     with pytest.raises(p2popt.InvalidArgument, match="start has 5 results"):
-        solve_local(generators(), start=earlier[1:])
+        solve_coupled(generators(), start=earlier[1:])

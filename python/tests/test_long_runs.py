@@ -9,7 +9,7 @@ import numpy as np
 import pytest
 
 import p2popt
-from p2popt import LocalProblem, solve_local
+from p2popt import CoupledProblem, solve_coupled
 
 HOURS = 24 * float(os.environ.get("DAYS", 0))
 LIMITS = {"rounds": 2000, "tolerance": 1e-6}
@@ -32,7 +32,7 @@ def charger(wish, share, spy=lambda w, x: x, curvature=1):
     def solve(w, t):
         return spy(w, np.maximum(0, (curvature * np.asarray(wish) + w * t) / (curvature + w)))
 
-    return LocalProblem(np.size(wish), solve, share=share)
+    return CoupledProblem(np.size(wish), solve, share=share)
 
 
 def pooled_plan(wishes, limit, curvatures=1):
@@ -60,12 +60,12 @@ def test_the_penalty_stays_put_while_a_budget_is_slack():
         spy = lambda w, x: weights.append(w[0]) or x
         nodes = [charger(1 + np.sin(period + 2 * rank), [3], spy) for rank in range(4)]
         weights.clear()
-        results = solve_local(nodes, start=results, **LIMITS)
+        results = solve_coupled(nodes, start=results, **LIMITS)
         assert period == 0 or 0.3 < np.median(weights) < 3
     nodes = [charger(wish, [3]) for wish in (3, 5, 10, 8)]
-    results = solve_local(nodes, start=results, **LIMITS)
+    results = solve_coupled(nodes, start=results, **LIMITS)
     assert np.allclose([r.x[0] for r in results], np.array([0, 4, 19, 13]) / 3, atol=1e-4)
-    assert results[0].rounds < 1.5 * solve_local(nodes, **LIMITS)[0].rounds
+    assert results[0].rounds < 1.5 * solve_coupled(nodes, **LIMITS)[0].rounds
 
 
 def test_the_penalty_adapts_late_in_a_continuous_run():
@@ -82,7 +82,7 @@ def test_the_penalty_adapts_late_in_a_continuous_run():
             return x
 
         with contextlib.suppress(Crash, p2popt.Error):
-            LocalProblem(1, solve, share=[4]).run(swarm)
+            CoupledProblem(1, solve, share=[4]).run(swarm)
 
     with p2popt.simulate(3, latency="10ms", rounds="unlimited") as sim:
         sim.run(consumer)
@@ -95,7 +95,7 @@ def test_the_penalty_adapts_late_in_a_continuous_run():
 @pytest.mark.parametrize("unlimited", [1e6, 1e11, 1e20, np.inf])
 def test_a_huge_budget_does_not_loosen_the_others(unlimited):
     wishes, share = [[3, 4, 6], [5, 2, 7], [10, 9, 8], [7, 1, 3]], np.array([3, unlimited, 3.75])
-    results = solve_local([charger(wish, share) for wish in wishes], rounds=600, tolerance=1e-6)
+    results = solve_coupled([charger(wish, share) for wish in wishes], rounds=600, tolerance=1e-6)
     plan, prices = pooled_plan(wishes, 4 * share)
     assert results[0].verdict.success or 1e6 < unlimited < np.inf
     if results[0].verdict.success:
@@ -104,17 +104,17 @@ def test_a_huge_budget_does_not_loosen_the_others(unlimited):
 
 
 def test_one_infinite_share_lifts_a_budget_that_was_binding():
-    earlier = solve_local([charger([9, 9], [3, 3])] * 3)
-    results = solve_local([charger([9, 9], [3, np.inf if rank == 2 else 3]) for rank in range(3)], start=earlier)
+    earlier = solve_coupled([charger([9, 9], [3, 3])] * 3)
+    results = solve_coupled([charger([9, 9], [3, np.inf if rank == 2 else 3]) for rank in range(3)], start=earlier)
     assert results[0].verdict.success and np.allclose([r.x for r in results], [3, 9], atol=1e-4)
     with pytest.raises(p2popt.Diverged, match="budget 0 cannot be met"):
-        solve_local([LocalProblem(2, grad=lambda x: x, smoothness=1, lo=5, share=[4, np.inf])] * 2)
+        solve_coupled([CoupledProblem(2, gradient=lambda x: x, smoothness=1, lower=5, share=[4, np.inf])] * 2)
 
 
 @pytest.mark.parametrize("call", [36, 42, 51, 66])
 def test_one_wrong_answer_of_a_solver_is_harmless(call):
     nodes = [charger(3, [4]), charger(5, [4], wrong_answers([call], 1e30)), charger(10, [4])]
-    results = solve_local(nodes, rounds=200, tolerance=1e-6)
+    results = solve_coupled(nodes, rounds=200, tolerance=1e-6)
     assert results[0].verdict.success and np.allclose([r.x[0] for r in results], [1, 3, 8], atol=1e-4)
 
 
@@ -124,10 +124,10 @@ def test_repeated_wrong_answers_give_no_false_success(value, has_copies):
     def node(rank, wish, first):
         spy = wrong_answers(range(first, first + 3) if rank == 1 else (), value)
         coupling = {"shared": 1, "copies": [(0, (rank + 1) % 3, 0)]} if has_copies else {"share": [4]}
-        return LocalProblem(1, lambda w, t: spy(w, np.maximum(0, (wish + w * t) / (1 + w))), **coupling)
+        return CoupledProblem(1, lambda w, t: spy(w, np.maximum(0, (wish + w * t) / (1 + w))), **coupling)
 
     for first in (33, 36, 48):
-        results = solve_local([node(*site, first) for site in enumerate((3, 5, 10))], rounds=400, tolerance=1e-6)
+        results = solve_coupled([node(*site, first) for site in enumerate((3, 5, 10))], rounds=400, tolerance=1e-6)
         if results[0].verdict.success:
             assert np.allclose([r.x[0] for r in results], 6 if has_copies else [1, 3, 8], atol=1e-4)
 
@@ -136,15 +136,17 @@ def test_repeated_wrong_answers_give_no_false_success(value, has_copies):
 def test_a_huge_copy_does_not_loosen_the_others(ratio):
     def node(rank, wish):
         copies = [(k, rank - 1, k) for k in range(2) if rank > 0]
-        return LocalProblem(2, lambda w, t: (np.array([ratio, wish]) + w * t) / (1 + w), shared=2, copies=copies)
+        return CoupledProblem(2, lambda w, t: (np.array([ratio, wish]) + w * t) / (1 + w), shared=2, copies=copies)
 
-    results = solve_local([node(*site) for site in enumerate((1, 2, 6))], topology="path", rounds=400, tolerance=1e-6)
+    results = solve_coupled(
+        [node(*site) for site in enumerate((1, 2, 6))], topology="path", rounds=400, tolerance=1e-6
+    )
     assert not results[0].verdict.success or np.allclose([r.x[1] for r in results], 3, atol=1e-4)
 
 
 def test_many_budgets_fit_into_a_check():
     wishes = np.random.default_rng(0).uniform(0, 6, (3, 300))
-    results = solve_local([charger(wish, np.full(300, 3.0)) for wish in wishes], **LIMITS)
+    results = solve_coupled([charger(wish, np.full(300, 3.0)) for wish in wishes], **LIMITS)
     assert results[0].verdict.success and np.allclose([r.x for r in results], pooled_plan(wishes, 9)[0], atol=1e-4)
 
 
@@ -167,14 +169,14 @@ def watch_sensors(reading, seconds, nodes=8, **problem):
         return sim.run(sensor)[0]
 
 
-@pytest.mark.parametrize("constants", [{"smoothness": 1, "convexity": 1}, {"smoothness": 1}, {}])
+@pytest.mark.parametrize("constants", [{"smoothness": 1, "strong_convexity": 1}, {"smoothness": 1}, {}])
 @pytest.mark.parametrize("jumper", [0, 4])
 def test_a_jump_wakes_an_idle_swarm(jumper, constants):
     times, _, x = watch_sensors(lambda rank, t: 20 + rank % 4 + 16 * (rank == jumper and t > 40.5), 50, **constants)
     assert abs(x[times > 43] - 23.5).max() < 0.05
 
 
-@pytest.mark.parametrize("constants", [{"smoothness": 1, "convexity": 1}, {"smoothness": 1}, {}])
+@pytest.mark.parametrize("constants", [{"smoothness": 1, "strong_convexity": 1}, {"smoothness": 1}, {}])
 @pytest.mark.parametrize("mean", [0, 20])
 def test_an_idle_swarm_stays_idle(mean, constants):
     times, rounds, _ = watch_sensors(lambda rank, _t: mean + rank - 1.5, 200, 4, **constants)
@@ -240,7 +242,7 @@ def test_a_robust_run_waits_for_a_restart():
 def test_a_node_that_restarts_too_late_does_not_wait_in_silence(has_checkpoint, caplog):
     def member(swarm, rank):
         x, g = np.zeros(2), np.zeros(2)
-        with p2popt.Node(swarm, x, g, smoothness=3, convexity=0.3) as node:
+        with p2popt.Node(swarm, x, g, smoothness=3, strong_convexity=0.3) as node:
             while node.next() and (rank < 2 or node.round < 10):
                 g[:] = bowl(rank, x)
             if rank < 2:
@@ -250,7 +252,7 @@ def test_a_node_that_restarts_too_late_does_not_wait_in_silence(has_checkpoint, 
         sim.sleep(100)
         began = sim.seconds
         with pytest.raises(p2popt.Timeout) as error:
-            p2popt.Node(swarm, x, g, smoothness=3, convexity=0.3, state=state).next()
+            p2popt.Node(swarm, x, g, smoothness=3, strong_convexity=0.3, state=state).next()
         return sim.seconds - began, str(error.value)
 
     with p2popt.simulate(3, latency="5ms", rounds=50, return_timeout=20, connect_timeout=100) as sim:

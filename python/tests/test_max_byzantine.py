@@ -15,7 +15,7 @@ COSTS = np.array([10.0, 8, 6, 4, 2])
 def firm(swarm, i):
     """A Cournot game with the price 100 minus the total output. Each firm has only its own entry."""
     q, g = np.full(5, 10.0), np.zeros(5)
-    with p2popt.Node(swarm, q, g, game=True, lower=0, smoothness=15) as node:
+    with p2popt.Node(swarm, q, g, kind="variational inequality", lower=0, smoothness=15) as node:
         while node.next():
             g[:] = 0
             g[i] = 5 * (COSTS[i] - 100 + q.sum() + q[i])
@@ -29,7 +29,9 @@ def play(player, nodes=5, **settings):
 
 @pytest.mark.parametrize("settings", [{}, {"method": "seg-ra"}, {"compressor": "sign"}])
 def test_a_game_in_which_a_node_owns_its_entries_is_refused(settings):
-    with pytest.raises(p2popt.NotSupported, match="only 1 of 5 operators has entry .*`allow-unprotected-variables` to yes"):
+    with pytest.raises(
+        p2popt.NotSupported, match="only 1 of 5 operators has entry .*`allow-unprotected-variables` to yes"
+    ):
         play(firm, **settings)
 
 
@@ -49,7 +51,7 @@ def similar(attack=None, **constants):
     def player(swarm, i):
         x, g = np.zeros(3), np.zeros(3)
         try:
-            with p2popt.Node(swarm, x, g, game=True, **constants) as node:
+            with p2popt.Node(swarm, x, g, kind="variational inequality", **constants) as node:
                 while node.next():
                     g[:] = rotation @ (x - [3 + 0.01 * np.sin(i), -2 + 0.01 * np.cos(i), 0])
                     g[:] = attack(g) if attack and i == 6 else g

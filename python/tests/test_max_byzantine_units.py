@@ -30,7 +30,7 @@ def test_a_user_problem_may_use_any_units(units, size):
 
 
 def test_a_table_has_any_units():
-    assert p2popt.solve(ROWS[:, :2], SALES, "least-squares", 4, max_byzantine=1).x == pytest.approx(fit(), rel=0.01)
+    assert p2popt.fit(ROWS[:, :2], SALES, "least-squares", 4, max_byzantine=1).x == pytest.approx(fit(), rel=0.01)
 
 
 def test_finite_differences_give_a_hessian():

@@ -32,7 +32,7 @@ def fit(columns, clicks, mean, ridge, **swarm):
     def site(swarm, rank):
         own = slice(rank * len(clicks) // NODES, (rank + 1) * len(clicks) // NODES)
         x, g = np.zeros(columns.max() + 1), np.zeros(columns.max() + 1)
-        with p2popt.Node(swarm, x, g, convexity=ridge) as node:
+        with p2popt.Node(swarm, x, g, strong_convexity=ridge) as node:
             while node.next():
                 g[:] = regression_gradient(columns[:, own], clicks[own], mean, ridge, x)
         return x

@@ -90,7 +90,7 @@ def test_wrong_rows_and_files_raise(caplog):
 
 @pytest.mark.parametrize("problem", ["logistic", "mlp"])
 def test_the_tool_applies_the_model_of_solve(problem):
-    fit = p2popt.solve(X, Y > 0, problem, nodes=3, rounds=20, tolerance=0)
+    fit = p2popt.fit(X, Y > 0, problem, nodes=3, rounds=20, tolerance=0)
     fit.model.save("fit.json")
     np.save("rows.npy", X)
     theirs = predicted_by_tool("fit.json", "rows.npy")
@@ -107,10 +107,10 @@ FRAME = pandas.DataFrame({"âge, years": X[:, 0], 7: X[:, 1].astype(np.float32),
 @pytest.mark.parametrize("problem", ["ridge:intercept=yes", "logistic", "mlp"])
 def test_the_model_of_a_frame_finds_its_columns_by_name(problem):
     y, array = Y if problem.startswith("ridge") else Y > 0, FRAME.to_numpy(float)
-    fit, shuffled = p2popt.solve(FRAME, y, problem, nodes=2, rounds=20, tolerance=0), FRAME.iloc[:, ::-1].assign(
+    fit, shuffled = p2popt.fit(FRAME, y, problem, nodes=2, rounds=20, tolerance=0), FRAME.iloc[:, ::-1].assign(
         other="text"
     )
-    expected = p2popt.solve(array, y, problem, nodes=2, rounds=20, tolerance=0).model.scores(array)
+    expected = p2popt.fit(array, y, problem, nodes=2, rounds=20, tolerance=0).model.scores(array)
     fit.model.save("fit.json")
     for model in fit.model, p2popt.load_model("fit.json"):
         assert model.columns == ["âge, years", "7", "smoker"]
@@ -123,13 +123,13 @@ def test_the_model_of_a_frame_finds_its_columns_by_name(problem):
 
 
 def test_the_columns_of_a_frame_name_the_coefficients():
-    assert list(p2popt.solve(FRAME, Y, "ridge", rounds=1, tolerance=0).model.coefficients) == [
+    assert list(p2popt.fit(FRAME, Y, "ridge", rounds=1, tolerance=0).model.coefficients) == [
         "âge, years",
         "7",
         "smoker",
     ]
     with pytest.raises(p2popt.InvalidArgument, match="2 columns with the name 'a'"):
-        p2popt.solve(FRAME.set_axis(["a", "b", "a"], axis=1), Y, "ridge")
+        p2popt.fit(FRAME.set_axis(["a", "b", "a"], axis=1), Y, "ridge")
 
 
 def test_an_estimator_refuses_a_frame_in_another_order():

@@ -133,7 +133,7 @@ def solve_in_loop(operators, start, state=None):
 
     def work(swarm, rank):
         x, f = start.copy(), np.zeros_like(start)
-        with p2popt.Node(swarm, x, f, game=True, state=state and state[rank]) as node:
+        with p2popt.Node(swarm, x, f, kind="variational inequality", state=state and state[rank]) as node:
             while node.next():
                 f[:] = operators[rank](x)
             return x, node.verdict, node.state()

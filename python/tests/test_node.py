@@ -16,7 +16,7 @@ import p2popt
 def test_nodes_find_the_mean_of_their_targets(dtype):
     def solve(swarm):
         x, g = np.zeros(5, dtype), np.zeros(5, dtype)
-        with p2popt.Node(swarm, x, g, smoothness=1, convexity=1) as node:
+        with p2popt.Node(swarm, x, g, smoothness=1, strong_convexity=1) as node:
             while node.next():
                 g[:] = x - swarm.rank
             return x, node.end, node.report
@@ -90,7 +90,7 @@ def test_acold_solves_an_ill_conditioned_problem_in_an_own_loop(mu):
 
     def solve(swarm):
         x, g = np.zeros(8), np.zeros(8)
-        with p2popt.Node(swarm, x, g, smoothness=1, convexity=mu) as node:
+        with p2popt.Node(swarm, x, g, smoothness=1, strong_convexity=mu) as node:
             while node.next():
                 g[:] = curvature * (x - swarm.rank)
             return x
@@ -178,7 +178,7 @@ def test_muon_equals_its_definition_by_singular_values(dtype, part, error):
                 row -= 0.5 * orthogonalised(direction.reshape(shape)).ravel()
         assert x == pytest.approx(expected, abs=error)
     with pytest.raises(p2popt.NotSupported, match="whole matrices"):
-        p2popt.solve(np.eye(4), np.ones(4), "ridge", method="streaming-diloco:outer=muon")
+        p2popt.fit(np.eye(4), np.ones(4), "ridge", method="streaming-diloco:outer=muon")
 
 
 def test_round_0_has_no_state():

@@ -71,10 +71,13 @@ def loop(swarm, rank, rounds=np.inf, **keywords):
     return x, None
 
 
-@pytest.mark.parametrize("settings, game", [({}, True), ({"rounds": "unlimited"}, False), ({"method": "cold"}, False)])
-def test_the_advice_works_as_printed(settings, game):
+@pytest.mark.parametrize(
+    "settings, kind",
+    [({}, "variational inequality"), ({"rounds": "unlimited"}, "minimisation"), ({"method": "cold"}, "minimisation")],
+)
+def test_the_advice_works_as_printed(settings, kind):
     def application(swarm, rank):
-        return loop(swarm, rank, 100, game=game)[0]
+        return loop(swarm, rank, 100, kind=kind)[0]
 
     with pytest.raises(p2popt.Error, match="as step=0.1"):
         p2popt.simulate(4, **settings).run(application)
@@ -103,4 +106,4 @@ def test_a_mean_works_at_each_gradient():
 
 def test_an_averager_refuses_a_step_size():
     with pytest.raises(p2popt.NotSupported, match="step 0.1"):
-        p2popt.simulate(2, step=0.1).run(lambda swarm, rank: p2popt.Averager(swarm, {"x": (4,)}))
+        p2popt.simulate(2, step=0.1).run(lambda swarm, rank: p2popt.averager.Averager(swarm, {"x": (4,)}))

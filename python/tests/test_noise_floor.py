@@ -75,7 +75,7 @@ def test_a_bound_includes_the_noise_of_every_node(noisy):
 
     def work(swarm, rank):
         x, g, random = np.zeros(1), np.zeros(1), np.random.default_rng(rank)
-        with p2popt.Node(swarm, x, g, smoothness=1, convexity=1) as node:
+        with p2popt.Node(swarm, x, g, smoothness=1, strong_convexity=1) as node:
             while node.next():
                 g[:] = x - 1 - rank + (rank == noisy) * 1e-5 * random.normal()
         return (x[0] - 2) ** 2 / 2, node.verdict
@@ -201,7 +201,7 @@ def test_minibatches_are_recognised_at_an_optimum(label_noise, caplog):
 @pytest.mark.parametrize(
     "settings, options",
     [
-        ({}, {"game": True}),  # the search for the first step size sees the noise first
+        ({}, {"kind": "variational inequality"}),  # the search for the first step size sees the noise first
         ({"method": "nids", "tolerance": "auto"}, {}),  # the estimate of L does
         ({"method": "nids", "tolerance": "auto"}, {"smoothness": 4}),  # the first check does
     ],

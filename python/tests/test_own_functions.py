@@ -10,10 +10,10 @@ from processes import local_swarm, run
 from test_own_method import CHURN, GAINS, application, assert_equal_runs, redefine, solve
 
 import p2popt
-from p2popt import own
+from p2popt import custom
 
 
-class TopK(own.Compressor, name="py-topk"):
+class TopK(custom.Compressor, name="py-topk"):
     k = "30%"
 
     def constants(self):
@@ -29,7 +29,7 @@ class TopK(own.Compressor, name="py-topk"):
         return y
 
 
-class RandK(own.Compressor, name="py-randk"):
+class RandK(custom.Compressor, name="py-randk"):
     k = 5
     common = False
 
@@ -48,7 +48,7 @@ class RandK(own.Compressor, name="py-randk"):
         return y
 
 
-class TrimmedMean(own.Aggregator, name="py-trimmed"):
+class TrimmedMean(custom.Aggregator, name="py-trimmed"):
     f = 1
 
     def combine(self, vectors, inputs):
@@ -61,7 +61,7 @@ def compressor(**functions):
 
 
 def aggregator(combine):
-    return type("Short", (own.Aggregator,), {"combine": combine, "f": 1}, name="py-short")
+    return type("Short", (custom.Aggregator,), {"combine": combine, "f": 1}, name="py-short")
 
 
 def raising_function(error):

@@ -9,7 +9,7 @@ import pytest
 from processes import Process, local_swarm, run, started
 
 import p2popt
-from p2popt import own
+from p2popt import custom
 
 X = np.random.default_rng(1).normal(size=(120, 9))
 Y = X[:, 0] + X[:, 1] ** 2 > 1
@@ -17,14 +17,14 @@ CHURN = "sim:latency=10ms,churn=4,churn-every=0.2s,churn-for=0.3s"
 GAINS = "step=0.5,gossip=0.4,dual=0.2"
 
 
-class Cold(own.Method, name="py-cold", traits="prox"):
+class Cold(custom.Method, name="py-cold", traits="prox"):
     step = "auto"
-    gossip = own.Option(0.5, "(0, 1]")
+    gossip = custom.Option(0.5, "(0, 1]")
     dual = 0.5
 
     def start(self, node):
-        self.e = own.Gossip("reference")
-        self.d = own.Duals()
+        self.e = custom.Gossip("reference")
+        self.d = custom.Duals()
 
     async def round(self, node):
         g = await node.gradient(self.x)
@@ -37,7 +37,7 @@ class Cold(own.Method, name="py-cold", traits="prox"):
         self.x = node.prox(y - self.gossip * s, self.step)
 
 
-class HeavyBall(own.Method, name="py-heavy-ball", traits="root"):
+class HeavyBall(custom.Method, name="py-heavy-ball", traits="root"):
     """A parameter-server method with three kinds of state: a private array, a replicated array and a replicated
     number.
     """
@@ -45,8 +45,8 @@ class HeavyBall(own.Method, name="py-heavy-ball", traits="root"):
     step = 0.2
 
     def start(self, node):
-        self.up, self.down = own.Gather("reference"), own.Broadcast()
-        self.m, self.v, self.t = np.zeros(node.dim), own.Common(np.zeros(node.dim)), own.Common(0)
+        self.up, self.down = custom.Gather("reference"), custom.Broadcast()
+        self.m, self.v, self.t = np.zeros(node.dim), custom.Common(np.zeros(node.dim)), custom.Common(0)
 
     async def round(self, node):
         self.m = 0.5 * self.m + 0.5 * await node.gradient(self.x)
@@ -59,7 +59,7 @@ class HeavyBall(own.Method, name="py-heavy-ball", traits="root"):
 
 def solve(method, **settings):
     settings = {"problem": "logistic:lambda=0.05", "nodes": 5, "rounds": 40, "shard": "by-label", **settings}
-    return p2popt.solve(X, Y, method=method, report_every=1, **{"tolerance": 0, **settings})
+    return p2popt.fit(X, Y, method=method, report_every=1, **{"tolerance": 0, **settings})
 
 
 def assert_equal_runs(mine, built_in):
@@ -78,7 +78,7 @@ def redefine(round, start=lambda self, node: None, **options):
     """Register a method as "py-short", replacing the previous one, because the library accepts only 32
     custom names.
     """
-    return type("Short", (own.Method,), {"start": start, "round": round, **options}, name="py-short")
+    return type("Short", (custom.Method,), {"start": start, "round": round, **options}, name="py-short")
 
 
 def application(swarm, rank=None, **arguments):
@@ -130,7 +130,7 @@ def test_two_vectors_travel_together():
     """With a latency of 1 s, 300 rounds of gradient tracking would take 600 s if each vector needed its own hop."""
 
     def start(self, node):
-        self.X, self.Y = own.Gossip(), own.Gossip()
+        self.X, self.Y = custom.Gossip(), custom.Gossip()
         self.y, self.g = np.zeros(node.dim), np.zeros(node.dim)
 
     async def tracking(self, node):
@@ -147,7 +147,7 @@ def test_two_vectors_travel_together():
 @pytest.mark.parametrize("robust", [{}, dict(aggregator="median", byzantine="sign-flip@3")], ids=["mean", "median"])
 def test_error_feedback_has_the_iterates_of_the_built_in_method(topology, robust):
     def start(self, node):
-        self.up = own.AllReduce("error")
+        self.up = custom.AllReduce("error")
 
     async def feedback(self, node):
         await self.up.send(self.step * await node.gradient(self.x))
@@ -268,7 +268,7 @@ def test_a_node_may_stay_silent():
     """Only rounds 0 and 4 send a message, which has one byte of flags and 10 doubles."""
 
     def start(self, node):
-        self.W = own.Gossip("reference", optional=True)
+        self.W = custom.Gossip("reference", optional=True)
 
     async def lazy(self, node):
         await self.W.send(self.x if node.round % 4 == 0 else None)
@@ -303,7 +303,7 @@ def test_a_spec_sets_options_of_each_type():
         ({"__module__": "other"}, dict(name="py-cold", traits="prox"), "taken by the module test_own_method"),
         ({}, dict(name="new", traits=["fast"]), "expected some of exact"),
         ({"history": []}, dict(name="new"), "Wrong.history has the type list"),
-        ({"beta": own.Option(2.0, "[0, 1)")}, dict(name="new"), "beta"),
+        ({"beta": custom.Option(2.0, "[0, 1)")}, dict(name="new"), "beta"),
         ({"round": lambda self, node: None}, dict(name="new"), "async def round"),
         ({"__init__": lambda self: None}, dict(name="new"), "Wrong has __init__"),
     ],
@@ -317,7 +317,7 @@ def test_a_wrong_class_is_refused(attributes, keywords, message):
 
 
 def with_state(self, node):
-    self.W, self.m = own.Gossip(), np.zeros(node.dim)
+    self.W, self.m = custom.Gossip(), np.zeros(node.dim)
 
 
 @pytest.mark.parametrize(
@@ -336,14 +336,14 @@ def with_state(self, node):
         ("self.W.send(self.x); await node.gradient(self.x)", "send without await"),
         ("self.W.mix()", "has no messages"),
         ("await self.W.send(self.x); await node.gradient(self.x); self.W.mix()", "has no messages"),
-        ("await own.Gossip().send(self.x)", "Gossip is not open"),
+        ("await custom.Gossip().send(self.x)", "Gossip is not open"),
         ("await asyncio.sleep(0)", "expected a new call of gradient"),
         ("return self.x", "expected an assignment to self.x"),
     ],
 )
 def test_a_mistake_in_a_round_is_explained(line, message):
     names = {}
-    exec(f"import asyncio\nfrom p2popt import own\nasync def round(self, node): {line}", names)
+    exec(f"import asyncio\nfrom p2popt import custom\nasync def round(self, node): {line}", names)
     with pytest.raises(Exception, match=message):
         solve(redefine(names["round"], with_state, step=0.1))
 

@@ -92,7 +92,7 @@ def hiding_site(push):
 
     def player(swarm, rank):
         x, g = np.zeros(5), np.zeros(5)
-        with p2popt.Node(swarm, x, g, game=True, lower=0, upper=15, smoothness=6) as node:
+        with p2popt.Node(swarm, x, g, kind="variational inequality", lower=0, upper=15, smoothness=6) as node:
             calls, centre = itertools.count(), None
             while node.next():
                 if rank > 0:

@@ -32,7 +32,7 @@ def game(nodes, noise=0, **settings):
 def table(nodes, problem, **settings):
     random = np.random.default_rng(0)
     X = random.normal(size=(200 * nodes, 2))
-    return p2popt.solve(X, 1.0 * (X @ [2, -2] + random.logistic(size=len(X)) > 0), problem, nodes, **settings)
+    return p2popt.fit(X, 1.0 * (X @ [2, -2] + random.logistic(size=len(X)) > 0), problem, nodes, **settings)
 
 
 RUNS = {

@@ -34,7 +34,7 @@ class Regression:
 
     def solve(self, **settings):
         X, y = self.pooled()
-        return p2popt.solve(X[:, :-1], y, "least-squares", len(self.y), shard="contiguous", **settings)
+        return p2popt.fit(X[:, :-1], y, "least-squares", len(self.y), shard="contiguous", **settings)
 
     def pooled(self, without=()):
         return np.vstack(np.delete(self.a, list(without), 0)), np.delete(self.y, list(without), 0).ravel()

@@ -39,7 +39,7 @@ def error_of(x, X, y):
 
 
 def solve(X, y, **settings):
-    return p2popt.solve(X, y, "least-squares", len(X) // ROWS, max_byzantine=1, shard="contiguous", **settings)
+    return p2popt.fit(X, y, "least-squares", len(X) // ROWS, max_byzantine=1, shard="contiguous", **settings)
 
 
 def run_tool(folder, X, y, *options, site=None):

@@ -76,9 +76,9 @@ def test_a_table_agrees_with_an_ordinary_run(problem, batch):
     random = np.random.default_rng(0)
     X = random.normal(size=(900, 4))
     y = 1.0 * (X @ [2, -2, 0, 0] + random.logistic(size=len(X)) > 0)
-    result = p2popt.solve(X, y, problem, 9, rounds=300, batch=batch, **(TORUS if batch else NEEDS_REFIT))
+    result = p2popt.fit(X, y, problem, 9, rounds=300, batch=batch, **(TORUS if batch else NEEDS_REFIT))
     assert result.verdict.proof == "given"
-    assert result.x == pytest.approx(p2popt.solve(X, y, problem).x, rel=0.05, abs=0.07 if batch else 0.01)
+    assert result.x == pytest.approx(p2popt.fit(X, y, problem).x, rel=0.05, abs=0.07 if batch else 0.01)
 
 
 @ANY_OUTCOME
@@ -95,7 +95,7 @@ def test_a_table_agrees_with_an_ordinary_run(problem, batch):
 @pytest.mark.slow
 def test_a_run_without_a_certificate_says_why(nodes, features, problem, settings, proof, reason):
     X = np.random.default_rng(0).normal(size=(300, features))
-    verdict = p2popt.solve(X, 1.0 * (X.sum(1) > X[::-1, 0]), problem, nodes, rounds=3, **TORUS, **settings).verdict
+    verdict = p2popt.fit(X, 1.0 * (X.sum(1) > X[::-1, 0]), problem, nodes, rounds=3, **TORUS, **settings).verdict
     assert verdict.proof == proof and "cannot be certified" in str(verdict) and reason in str(verdict)
 
 

@@ -93,7 +93,7 @@ def test_a_refit_of_a_table_agrees_with_an_ordinary_run(problem):
     random = np.random.default_rng(0)
     X = random.normal(size=(600, 4))
     y = 1.0 * (X @ [2, -2, 0, 0] + random.logistic(size=len(X)) > 0)
-    result, expected = p2popt.solve(X, y, problem, 6, max_byzantine=1, **ONLY_REFIT), p2popt.solve(X, y, problem).x
+    result, expected = p2popt.fit(X, y, problem, 6, max_byzantine=1, **ONLY_REFIT), p2popt.fit(X, y, problem).x
     assert result.verdict.proof == "given" and result.x == pytest.approx(expected, rel=0.05, abs=0.01)
     assert list(result.x == 0) == list(expected == 0)
 
@@ -160,7 +160,7 @@ def test_the_bound_covers_a_site_whose_long_rows_set_a_coefficient():
     best = np.linalg.lstsq(a, b, rcond=None)[0]
     X[-40:] *= 40 * np.eye(10)[0]
     y[-40:] = (best[0] + 0.18) * X[-40:, 0]
-    result = p2popt.solve(X, y, "least-squares", 16, max_byzantine=1, shard="contiguous")
+    result = p2popt.fit(X, y, "least-squares", 16, max_byzantine=1, shard="contiguous")
     error = np.mean((a @ (result.x - best)) ** 2) / np.var(a @ best)
     assert result.verdict.proof == "given" and result.x[0] - best[0] > 0.15
     assert result.verdict.measure == "error-bound" and error <= result.verdict.figure

@@ -134,7 +134,7 @@ def test_a_new_member_gets_the_sketch():
 def test_a_dead_sensor_leaves_the_average(rounds):
     def sensor(swarm, rank):
         x, g = np.zeros(1), np.zeros(1)
-        with p2popt.Node(swarm, x, g, smoothness=1, convexity=1) as node:
+        with p2popt.Node(swarm, x, g, smoothness=1, strong_convexity=1) as node:
             while node.next():
                 if rank == 3 and node.round >= 1000:
                     return node.suspend()
@@ -151,7 +151,7 @@ def test_a_service_follows_an_objective_that_changes_in_each_round():
 
     def sensor(swarm, rank):
         x, g = np.zeros(1), np.zeros(1)
-        with p2popt.Node(swarm, x, g, smoothness=1, convexity=1) as node:
+        with p2popt.Node(swarm, x, g, smoothness=1, strong_convexity=1) as node:
             while node.next() and node.round < 500:
                 g[:] = x - (rank + node.round / 100)
             return float(x[0]), node.verdict.measure
@@ -188,7 +188,7 @@ def test_a_service_returns_to_its_first_point_after_a_divergence():
 
     def site(swarm, rank):
         x, g, spoils, last = np.full(1, 7.0), np.zeros(1), rank == 0, 0
-        with p2popt.Node(swarm, x, g, smoothness=1, convexity=1) as node:
+        with p2popt.Node(swarm, x, g, smoothness=1, strong_convexity=1) as node:
             while node.next() and last <= node.round < 300:
                 last = node.round
                 g[:] = x - (1e100 if spoils and last > 100 else rank)
@@ -206,7 +206,7 @@ def test_a_drifting_service_takes_only_one_stall_for_the_effect_of_a_divergence(
 
     def site(swarm, rank):
         x, g, last, rounds, restarts = np.zeros(1), np.zeros(1), 0, 0, 0
-        with p2popt.Node(swarm, x, g, smoothness=1, convexity=0.01) as node:
+        with p2popt.Node(swarm, x, g, smoothness=1, strong_convexity=0.01) as node:
             while node.next() and rounds < 3500:
                 restarts += node.round < last
                 rounds += node.round != last

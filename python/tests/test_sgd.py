@@ -27,7 +27,7 @@ def error_of(x, rows=WITH_ONES):
 def fit(rows, labels, problem, nodes=4, **settings):
     with warnings.catch_warnings():
         warnings.simplefilter("ignore", p2popt.ToleranceWarning)
-        return p2popt.solve(rows, labels, problem, nodes, batch=16, transport="sim", **settings)
+        return p2popt.fit(rows, labels, problem, nodes, batch=16, transport="sim", **settings)
 
 
 @pytest.mark.parametrize("nodes, topology", [(5, "path"), (16, "ring")])
@@ -255,7 +255,7 @@ def test_the_loss_may_rise_from_an_infeasible_start():
 def test_a_built_in_model_is_compared_with_its_own_start(batch):
     def verdict(step, **settings):
         settings.update(method=f"dgd:step={step}", batch=batch, rounds=10, shard="by-label", topology="path")
-        return p2popt.solve(A, np.exp(SCORES / 6), "ridge", 8, **settings).verdict
+        return p2popt.fit(A, np.exp(SCORES / 6), "ridge", 8, **settings).verdict
 
     risen = verdict(0.6)
     assert risen.no_better and not risen.success and verdict(0.6, tolerance=0).success

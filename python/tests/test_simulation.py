@@ -270,7 +270,9 @@ def test_parameters_are_unfrozen(topology, method, latency):
 def play(swarm, rank, **constraints):
     """Solve a game whose mean operator (u + v - 3, v - u - 1) is zero at (1, 2)."""
     z, f = np.zeros(2, np.float32), np.zeros(2, np.float32)
-    node = p2popt.Node(swarm, z, f, layers={"u": [1], "v": [1]}, game=True, smoothness=2, **constraints)
+    node = p2popt.Node(
+        swarm, z, f, layers={"u": [1], "v": [1]}, kind="variational inequality", smoothness=2, **constraints
+    )
     while node.next():
         f[:] = z[0] + z[1] - 2 - rank, z[1] - z[0] - 1
     return z
@@ -305,7 +307,7 @@ def test_a_skipped_straggler_ends_with_the_same_checked_point():
 
     def solve(swarm, rank):
         x, g = np.zeros(3), np.zeros(3)
-        node = p2popt.Node(swarm, x, g, smoothness=1, convexity=0.01)
+        node = p2popt.Node(swarm, x, g, smoothness=1, strong_convexity=0.01)
         while node.next():
             g[:] = (x - rank) * [1, 0.1, 0.01]
             gradients[rank] += 1

@@ -68,7 +68,7 @@ def test_a_tolerance_keeps_its_units_in_single_precision(penalty, tolerance, out
         p = 1 / (1 + np.exp(A @ best))
         hessian = A.T * (p * (1 - p)) @ A / rows + np.diag(P)
         best -= np.linalg.solve(hessian, P * best - p @ A / rows)
-    fit = p2popt.solve(X, y, f"logistic:lambda={penalty}", nodes=5, dtype="f32", tolerance=tolerance, rounds=1000)
+    fit = p2popt.fit(X, y, f"logistic:lambda={penalty}", nodes=5, dtype="f32", tolerance=tolerance, rounds=1000)
     assert (fit.verdict.outcome, fit.verdict.measure) == (outcome, measure)
     assert "f - f*" in str(fit.verdict)
     if outcome == "converged":
@@ -108,7 +108,7 @@ def test_the_bound_includes_the_rounding_of_the_gradient(l2, l1, rows, method):
         X = random.normal(size=(rows, 1 + seed % 2))
         y = 3 * X.sum(1) + (1e10 if l1 else 1e12) + random.normal(size=rows)
         problem = f"lasso:lambda={l1}" if l1 else f"ridge:lambda={l2}"
-        fit = p2popt.solve(X, y, problem, nodes=3, method=method, rounds=600)
+        fit = p2popt.fit(X, y, problem, nodes=3, method=method, rounds=600)
         assert fit.verdict.outcome in ("converged", "stationary"), seed
         if fit.verdict.measure == "bound":
             assert exact_excess(X, y, l2, l1, fit.x) <= fit.verdict.figure <= fit.verdict.tolerance < 0.1, seed

@@ -177,7 +177,7 @@ def test_an_application_resumes_from_the_middle_of_an_attempt(game, caplog):
 
     def work(swarm, rank, state=None):
         x, g, saved = np.zeros(300), np.zeros(300), {}
-        with p2popt.Node(swarm, x, g, game=game, state=state) as node:
+        with p2popt.Node(swarm, x, g, kind="variational inequality" if game else "minimisation", state=state) as node:
             while node.next():
                 if state is None and "beginning a Newton attempt" in caplog.text and node.round not in saved:
                     saved[node.round] = node.state()

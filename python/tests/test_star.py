@@ -232,12 +232,12 @@ def test_a_common_model_reaches_the_optimum_after_a_restart(topology, method, co
 
     def work(swarm, rank):
         x, g, fails = np.zeros(8), np.zeros(8), True
-        node = p2popt.Node(swarm, x, g, smoothness=1, convexity=1)
+        node = p2popt.Node(swarm, x, g, smoothness=1, strong_convexity=1)
         while node.next():
             g[:] = x - optima[rank]
             if fails and (node.round, rank) == (20, restarted):
                 node.suspend()
-                node, fails = p2popt.Node(swarm, x, g, smoothness=1, convexity=1), False
+                node, fails = p2popt.Node(swarm, x, g, smoothness=1, strong_convexity=1), False
             elif node.round == 20:
                 simulation.sleep(1)
         return x

@@ -53,7 +53,7 @@ def test_a_model_that_needs_federated_regression_is_refused(name):
 
 def test_solve_makes_a_plain_fit_and_the_file_keeps_its_table(tmp_path):
     X, y, expected = read()
-    p2popt.solve(X, y, "logistic", nodes=3).model.save(tmp_path / "model.json")
+    p2popt.fit(X, y, "logistic", nodes=3).model.save(tmp_path / "model.json")
     table = p2popt.load_model(tmp_path).statistics
     assert_allclose(table.frame().estimate, expected, rtol=1e-7)
     assert table.ratio == "odds ratio" and table["age"].ratio == pytest.approx(math.exp(table["age"].estimate))
@@ -86,7 +86,7 @@ def test_the_default_fits_correlated_columns_in_odd_units(problem):
     w = np.array([0, 0, 0, 0, 3.0 * problem.startswith("poisson")])
     for _ in range(20):
         w -= np.linalg.solve(Z.T * slope(mean(Z @ w)) @ Z, Z.T @ (mean(Z @ w) - y))
-    fit = p2popt.solve(X, y, problem, nodes=4)
+    fit = p2popt.fit(X, y, problem, nodes=4)
     assert fit.verdict.outcome == "converged"
     assert_allclose(X @ fit.x[:-1] + fit.x[-1], Z @ w, atol=1e-7)
 
@@ -94,7 +94,7 @@ def test_the_default_fits_correlated_columns_in_odd_units(problem):
 @pytest.mark.filterwarnings("error")
 def test_a_perfect_fit_of_large_counts_converges():
     X = np.random.default_rng(1).normal(size=(60, 2))
-    fit = p2popt.solve(X, np.exp(14 + X @ [1, -0.5]), "poisson", nodes=3)
+    fit = p2popt.fit(X, np.exp(14 + X @ [1, -0.5]), "poisson", nodes=3)
     assert_allclose(fit.x, [1, -0.5, 14], rtol=1e-10)
     assert abs(fit.gap) < 1e-6
 
@@ -104,21 +104,21 @@ def test_a_fit_that_may_not_exist_warns(method):
     """No patient over 50 has a positive label, so the coefficient of `old` tends to minus infinity."""
     X, y, _ = read()
     with pytest.warns(RuntimeWarning, match="may not exist.*lambda=0.001"):
-        p2popt.solve(X.assign(old=X.age > 50), y * (X.age <= 50), "logistic", nodes=2, method=method)
+        p2popt.fit(X.assign(old=X.age > 50), y * (X.age <= 50), "logistic", nodes=2, method=method)
 
 
 def test_an_identifier_is_no_term():
     X, y, _ = read()
     X["patient_id"] = 7000 + 37 * X.index % 1000
     with pytest.raises(p2popt.InvalidArgument, match="'patient_id' seems to identify the rows"):
-        p2popt.solve(X, y, "logistic")
-    assert p2popt.solve(X.to_numpy(), y, "logistic").model.statistics.event == "label=1"
+        p2popt.fit(X, y, "logistic")
+    assert p2popt.fit(X.to_numpy(), y, "logistic").model.statistics.event == "label=1"
 
 
 def test_a_collinear_column_gets_no_estimate():
     rng = np.random.default_rng(1)
     X = rng.normal(size=(100, 2))
     y = X @ [2, 3] + 0.01 * rng.normal(size=100)
-    model = p2popt.solve(np.c_[X, X.sum(1)], y, "least-squares", 2).model
+    model = p2popt.fit(np.c_[X, X.sum(1)], y, "least-squares", 2).model
     assert np.allclose(model.arrays[0].ravel(), [2, 3, 0], atol=0.01)
     assert "no estimate" in model.statistics.caveats[0]

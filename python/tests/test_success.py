@@ -104,7 +104,7 @@ def test_the_pooled_optimum_counts_as_a_check(settings, status, tmp_path):
         dict(topology="one-peer", bounds=[(-1e4, None)] * 3),
         dict(method="dgd"),
         dict(max_byzantine=1, second_order="no"),
-        dict(tol=0, rounds=3),
+        dict(rounds=3),
     ],
 )
 def test_a_poor_fit_to_raw_columns_is_no_success(settings):
@@ -115,8 +115,9 @@ def test_a_poor_fit_to_raw_columns_is_no_success(settings):
     assert result.success == (result.fun < 1.5 * best)
 
 
-def test_tol_0_asks_for_the_default_accuracy():
-    assert in_python(regression(), tol=0).verdict.outcome == "converged"
+def test_tol_0_is_refused():
+    with pytest.raises(p2popt.InvalidArgument, match="tol is 0"):
+        in_python(regression(), tol=0)
 
 
 @pytest.mark.parametrize(

@@ -112,7 +112,7 @@ def test_other_sets_need_unscaled_columns(command, options):
 def test_separable_data_end_promptly(problem, labels, dtype):
     for seed in range(4):
         with pytest.warns(RuntimeWarning, match="the fit may not exist"):
-            fit = p2popt.solve(X, labels, problem, 4, seed=seed, dtype=dtype, rounds=3000)
+            fit = p2popt.fit(X, labels, problem, 4, seed=seed, dtype=dtype, rounds=3000)
         assert fit.verdict.outcome == "stationary"
 
 
@@ -214,12 +214,15 @@ def test_the_loss_includes_the_penalty_of_the_method():
     diverging = f"{RUN} --nodes 2 --method nids:step=2.2,prox=l1:lambda=0.001 --rounds 15"
     assert "no better" in tool(diverging).stdout and tool(f"{diverging} --tolerance 0").returncode == 0
     assert tool("run t.csv --label y --transport sim --output first").returncode == 0
-    assert "not checked" in tool(f"{RUN} --warm-start first/model.json --method nids:prox=l1:lambda=5 --rounds 50").stdout
+    assert (
+        "not checked"
+        in tool(f"{RUN} --warm-start first/model.json --method nids:prox=l1:lambda=5 --rounds 50").stdout
+    )
 
 
 @pytest.mark.parametrize("offset", [300, 1e3, 3e3, 1e4, 3e4])
 @pytest.mark.parametrize("nodes", [2, 3])
 def test_huber_finds_labels_far_from_zero(offset, nodes):
     rows = (X - X.mean(0)) / X.std(0)
-    fit = p2popt.solve(rows, offset + rows @ [1, -0.6, 0.8] + 0.7 * NOISE, "huber:lambda=0.01", nodes, rounds=2000)
+    fit = p2popt.fit(rows, offset + rows @ [1, -0.6, 0.8] + 0.7 * NOISE, "huber:lambda=0.01", nodes, rounds=2000)
     assert fit.verdict.outcome == "converged" and fit.x == pytest.approx([1, -0.6, 0.8, offset], abs=0.2)

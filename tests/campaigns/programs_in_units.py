@@ -116,9 +116,9 @@ def coupled_in_units(case):
 
         copies = [(budgets, i - 1, budgets)] * (shared and i > 0)
         share = shares[i] / units[:budgets]
-        return p2popt.LocalProblem(dim, solve, share=share, equalities=equalities, shared=shared, copies=copies)
+        return p2popt.CoupledProblem(dim, solve, share=share, equalities=equalities, shared=shared, copies=copies)
 
-    results = p2popt.solve_local([part(i) for i in range(nodes)], topology="ring", rounds=3000, tolerance="auto")
+    results = p2popt.solve_coupled([part(i) for i in range(nodes)], topology="ring", rounds=3000, tolerance="auto")
     case.rounds = results[0].rounds
     x = np.concatenate([result.x * units for result in results])
     sums, totals = np.tile(np.eye(budgets, dim), nodes), shares.sum(0)

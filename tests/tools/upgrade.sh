@@ -31,6 +31,13 @@ check "settings in C" becomes a.c 'p2p_swarm_set(s, "layer", "b=sign"); c.settin
     'p2p_swarm_set(s, "layer-compressors", "b=sign"); c.settings = "topology=torus:rows=2 site-rows=1,2";'
 check "settings in Python" becomes a.py 'p2popt.Swarm(4, seats=8), other(seats=8), p2popt.torch.Optimizer(o, every=4)' \
     'p2popt.Swarm(4, max_nodes=8), other(seats=8), p2popt.torch.Optimizer(o, every=4)'
+check "names in Python" becomes a.py 'from p2popt import Averager, solve
+solve(X, y), p2popt.compare(X), p2popt.Node(s, game=True, kept=b), np.linalg.solve(a)' 'from p2popt.averager import Averager
+from p2popt import fit
+fit(X, y), p2popt.lab.compare(X), p2popt.Node(s, kind="variational inequality", app_state=b), np.linalg.solve(a)'
+check "a new name that is taken" becomes a.py 'from p2popt import solve
+fit = solve(X, y)' 'from p2popt import fit as solve
+fit = solve(X, y)'
 check "a removed option is listed" lists a.sh 'p2popt node --delimiter tab' 'a.sh:1: if this is an option of p2popt node'
 check "so is a doubtful setting" lists a.py 'dict(seats=4)' 'a.py:1: if seats is a swarm setting here, write max_nodes'
 check "a missing file is an error" fails absent.sh

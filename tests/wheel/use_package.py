@@ -13,7 +13,7 @@ import p2popt.torch
 assert all((Path(p2popt.torch.__file__).parent / f"{name}.py").exists() for name in ("huggingface", "lightning"))
 zmq.curve_keypair()
 np.linalg.eigh(np.eye(3))
-p2popt.solve([[0], [1], [3]], [0, 1, 2], "ridge", nodes=3)
+p2popt.fit([[0], [1], [3]], [0, 1, 2], "ridge", nodes=3)
 
 sites = ["alice", "bob"]
 keys = [p2popt.keygen(f"{site}.cert") for site in sites]

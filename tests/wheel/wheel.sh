@@ -7,7 +7,7 @@ unset P2POPT_DATADIR P2POPT_LIBRARY PYTHONPATH
 # pip install . builds this wheel, and installs it.
 plain() {
     /usr/bin/python3 -m pip install --quiet --no-index --no-deps --target plain "$wheels"/plain/*.whl &&
-        PYTHONPATH=$work/plain /usr/bin/python3 -c "import sys, p2popt; p2popt.solve([[0], [1], [3]], [0, 1, 2], 'ridge', 3)
+        PYTHONPATH=$work/plain /usr/bin/python3 -c "import sys, p2popt; p2popt.fit([[0], [1], [3]], [0, 1, 2], 'ridge', 3)
 assert not {'torch', 'sklearn', 'networkx'} & set(sys.modules)" &&
         PYTHONPATH=$work/plain plain/bin/p2popt run --data sample:heart --nodes 3
 }

@@ -10,7 +10,7 @@ from typing import Any
 import torch
 
 from .._library import lib
-from ..averager import Averager, Outcome
+from ..averager import Averager, StepResult
 from ..errors import InvalidArgument, NotSupported, RunEnded
 from ..node import Report
 from ..swarm import Swarm, canonical_spec
@@ -44,7 +44,7 @@ def check_swarm(swarm: Swarm) -> None:
     )
 
 
-def _parts(outcome: Outcome, subject: str) -> dict[int, Any]:
+def _parts(outcome: StepResult, subject: str) -> dict[int, Any]:
     """A note is empty, or a dictionary. Return its item with this subject, for each node that has sent one."""
     notes = {rank: decode(note) for rank, note in sorted(outcome.notes.items()) if note}
     return {rank: note[subject] for rank, note in notes.items() if subject in note}
@@ -91,7 +91,7 @@ class Exchange:
 
     def settle(self) -> bool:
         """Wait until all nodes have the same state. Return True if this node has taken that of another one."""
-        taken = self._averager.settle(self._give, self._take, self._state.frozen_digest)
+        taken = self._averager.sync(self._give, self._take, self._state.frozen_digest)
         self._starts = False
         return taken
 
@@ -120,7 +120,7 @@ class Exchange:
         """After `step`, write the mean gradient of a parameter. Return False if no node has sent one."""
         return self._get(self._first + index, gradient)
 
-    def step(self, is_finished: bool) -> Outcome | None:
+    def step(self, is_finished: bool) -> StepResult | None:
         """Wait for the mean. There is none if this node has an old state, or if another node stops the training."""
         self._norms.before_mean()
         changes, values = self._buffers.news()
@@ -143,7 +143,7 @@ class Exchange:
         self._buffers.merge(self._mean_changes(), _parts(outcome, "buffers").values())
         self._norms.after_mean()
         if "watch" in note and self._watch.needs_repair(_parts(outcome, "watch")):
-            self._averager.renounce()
+            self._averager.invalidate_state()
         return outcome
 
     def _mean_changes(self) -> dict[int, torch.Tensor]:
@@ -199,7 +199,7 @@ class Exchange:
         with contextlib.suppress(RunEnded):
             taken = self.settle()
             if self._watch.ends_differently(self.gather("end", self._watch.last_note())):
-                self._averager.renounce()
+                self._averager.invalidate_state()
         return self._averager.leave(self._give, self._take, self._state.frozen_digest) or taken
 
     def close(self) -> None:

@@ -105,7 +105,7 @@ class Replica:
         kept = _HEAD.pack(earlier or 0) + self._constants.pack()
         correction = Correction(optimizer, vector) if is_correctable(optimizer) else None
         memory = dict(layers=vector.shapes, formats=vector.formats, _optimiser=correction and correction.shared)
-        self.node = Node(adapt(swarm), vector.x, **memory, kept=kept, state=state)
+        self.node = Node(adapt(swarm), vector.x, **memory, app_state=kept, state=state)
         try:
             self._rounds = int(self.node.swarm["rounds"])
             self._correction = correction if self.node._uses_optimiser else None
@@ -115,9 +115,9 @@ class Replica:
             if earlier is None and len(swarm) > 1:
                 self._warn_of_bias()
             self._advance()
-            (self._earlier,) = _HEAD.unpack_from(self.node.kept)
+            (self._earlier,) = _HEAD.unpack_from(self.node.app_state)
             if earlier is None and "start" not in saved:  # otherwise the application's values apply
-                self._constants.unpack(self.node.kept[_HEAD.size :])
+                self._constants.unpack(self.node.app_state[_HEAD.size :])
                 vector.load()  # a constant may be a view of a trained parameter
             if self.round == 0 and earlier is None and zlib.crc32(vector.x) != own:
                 logger.warning(OTHER_WEIGHTS, swarm.rank, "the swarm")
@@ -266,7 +266,7 @@ class Replica:
         """Keep constants such as a codebook current for joining nodes, using at most 1 % of the time."""
         begun = time.monotonic()
         if self._constants.refresh():
-            self.node.kept = _HEAD.pack(self._earlier) + self._constants.pack()
+            self.node.app_state = _HEAD.pack(self._earlier) + self._constants.pack()
         self._next_refresh = begun + 100 * (time.monotonic() - begun)
 
     def finish(self) -> None:

@@ -15,7 +15,7 @@ _DIGEST = hashlib.sha256().digest_size
 
 
 class Constants:
-    """Packs frozen parameters and constant buffers into `Node.kept`: a digest, then the values if they fit
+    """Packs frozen parameters and constant buffers into `Node.app_state`: a digest, then the values if they fit
     `limit`."""
 
     def __init__(self, frozen: list[torch.Tensor], model: torch.nn.Module, tables: list[str], limit: int) -> None:

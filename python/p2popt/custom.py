@@ -2,18 +2,18 @@
 
 A subclass with a name registers itself in the library, like a C plug-in, and can then be used in any spec:
 
-    class Dgd(own.Method, name="my-dgd"):
+    class Dgd(custom.Method, name="my-dgd"):
         step = "auto"
 
         def start(self, node):
-            self.W = own.Gossip()
+            self.W = custom.Gossip()
 
         async def round(self, node):
             g = await node.gradient(self.x)
             await self.W.send(self.x)
             self.x = self.W.mix() - self.step * g
 
-    p2popt.solve(X, y, nodes=8, method="my-dgd:step=0.1", rounds=100, tolerance=0)
+    p2popt.fit(X, y, nodes=8, method="my-dgd:step=0.1", rounds=100, tolerance=0)
 """
 
 from ._collectives import AllReduce, Broadcast, Duals, Gather, Gossip

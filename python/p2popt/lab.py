@@ -52,11 +52,11 @@ _logger = logging.getLogger("p2popt")
 
 
 @dataclasses.dataclass(frozen=True)
-class Standing:
+class ComparisonRow:
     """The result of one method in a `Comparison`."""
 
     label: str
-    settings: dict[str, Any]  #: tuned arguments of `solve` that reproduce the first evaluation run
+    settings: dict[str, Any]  #: tuned arguments of `fit` that reproduce the first evaluation run
     candidates: dict[str, float]  #: mean score of each candidate tried in tuning, or NaN if it was refused
     at_edge: bool  #: the tuning budget ran out with the best value at the edge of its grid
     scores: tuple[float, ...]  #: one per evaluation seed
@@ -67,9 +67,9 @@ class Standing:
     too_short: bool  #: a verdict is undecided because the runs of this method end too early
 
 
-def _standing(found: Any, contestant: Contestant, is_first: bool) -> Standing:
+def _standing(found: Any, contestant: Contestant, is_first: bool) -> ComparisonRow:
     candidates = (found.candidates[k] for k in range(found.candidate_count))
-    return Standing(
+    return ComparisonRow(
         contestant.label,
         settings_of_seed(contestant.filled(text(found.text)), found.first_seed),
         {text(candidate.values): candidate.score for candidate in candidates},
@@ -103,7 +103,7 @@ class Comparison:
 
     Attributes:
         measure: the expression by which the runs were scored.
-        standings: maps each label to its `Standing`. The last is the baseline "no communication", if the problem
+        standings: maps each label to its `ComparisonRow`. The last is the baseline "no communication", if the problem
             allows it.
     """
 
@@ -188,7 +188,7 @@ class Comparison:
                 pyplot.close(figure)
 
 
-def _log_notices(standings: dict[str, Standing]) -> None:
+def _log_notices(standings: dict[str, ComparisonRow]) -> None:
     """Warn about results that are less conclusive than they look."""
     methods = [standing for label, standing in standings.items() if label != CONTROL]
     notices = [
@@ -217,7 +217,7 @@ def _contestant(label: str | None, entry: Entry, common: dict[str, Any]) -> Cont
     settings = {key: value.spec if isinstance(value, type) else value for key, value in {**common, **own}.items()}
     specs = [settings[key] for key in ("method", "compressor", "aggregator") if key in settings]
     if not all(isinstance(spec, str) for spec in specs):
-        raise InvalidArgument(f"methods has {entry!r} with {specs}: expected specs, or classes of p2popt.own")
+        raise InvalidArgument(f"methods has {entry!r} with {specs}: expected specs, or classes of p2popt.custom")
     return Contestant(label or " + ".join(specs), {**settings, "method": step_grid(settings["method"])})
 
 
@@ -265,9 +265,9 @@ def compare(
     the nodes train alone and average once.
 
     Args:
-        X, y, problem, nodes: as for `solve`, with X of shape (n, d) and y of shape (n,).
+        X, y, problem, nodes: as for `fit`, with X of shape (n, d) and y of shape (n,).
         methods: a list of entries, or a dict from labels to entries. An entry is a method spec, a class derived from
-            `own.Method`, or a dict such as dict(method="cold", compressor="topk:k=5%", topology="ring"). Strings may
+            `custom.Method`, or a dict such as dict(method="cold", compressor="topk:k=5%", topology="ring"). Strings may
             contain tuning grids, as in "cold:step={0.1|0.3},gossip={0.5}". If the method spec has no grid, its step
             size is tuned.
         measure: the score, as "FIELD", "FIELD tail" or "FIELD when FIELD <= NUMBER". The default is the validation
@@ -278,10 +278,10 @@ def compare(
             the largest number of numeric grids in any method.
         tuning_seeds, seeds: number of seeds for tuning and for evaluation (at least 2).
         seed: selects the set of seeds.
-        settings: `transport`, `byzantine`, `start` and swarm settings for all methods, as for `solve`.
+        settings: `transport`, `byzantine`, `start` and swarm settings for all methods, as for `fit`.
 
     Raises:
-        InvalidArgument, NotSupported: as for `solve`, or a grid or the measure is invalid. A run that diverges
+        InvalidArgument, NotSupported: as for `fit`, or a grid or the measure is invalid. A run that diverges
             receives the worst score instead of raising Diverged.
         Exception: exceptions from custom methods, compressors and aggregators are propagated.
     """
