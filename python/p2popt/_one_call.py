@@ -39,6 +39,8 @@ class Observer:
 def run_member(swarm: Swarm, objective: Objective, observer: Observer, x0: np.ndarray, **problem: Any) -> Ending:
     """Run one node. It needs a tolerance, because a Node with only `rounds` would skip the convergence checks."""
     x, g = x0.copy(), np.zeros_like(x0)
+    problem["kind"] = "variational inequality" if problem.pop("game") else "minimisation"
+    problem["strong_convexity"] = problem.pop("convexity", 0)
     with Node(swarm.with_defaults(tolerance="auto"), x, g, **problem) as node:
         node._offer_losses()
         while node._advance():

@@ -32,7 +32,7 @@ def call(words):
 
 def fit(words="t.csv"):
     """Return the coefficient table and the messages."""
-    log = call(f"solve {words} --label y --output model --force").stderr
+    log = call(f"reference {words} --label y --output model --force").stderr
     return p2popt.load_model("model").statistics, log
 
 

@@ -144,7 +144,7 @@ def test_an_estimator_refuses_a_frame_in_another_order():
 def test_booleans_of_pandas_match_the_levels_of_r():
     smokes = np.where(np.arange(60) % 9 == 0, "NA", np.where(X[:, 1] > 0, "TRUE", "FALSE"))
     pandas.DataFrame({"smokes": smokes, "y": Y}).to_csv("rows.csv", index=False)
-    tool("solve", "rows.csv", "--label=y", "--output=out")
+    tool("reference", "rows.csv", "--label=y", "--output=out")
     model = p2popt.load_model("out")
     assert_allclose(model.predict(pandas.read_csv("rows.csv")), model.predict("rows.csv"))
     assert_allclose(model.predict(pandas.DataFrame({"smokes": X[1:9, 1] > 0})), model.predict("rows.csv")[1:9])

@@ -142,7 +142,7 @@ def test_the_optimum_is_that_of_the_tool_without_strong_convexity(tmp_path):
     wide = random.normal(size=(60, 100))
     y = wide @ random.normal(size=100)
     np.save(tmp_path / "rows.npy", np.c_[y, wide])
-    command = [os.environ["P2POPT"], "solve", "--nodes=4", "--problem=lasso:lambda=0.01,intercept=no", "--json"]
+    command = [os.environ["P2POPT"], "reference", "--nodes=4", "--problem=lasso:lambda=0.01,intercept=no", "--json"]
     tool = json.loads(subprocess.check_output(command + ["--data=npy:label=first:rows.npy"], cwd=tmp_path))
     fit = p2popt.fit(wide, y, "lasso:lambda=0.01,intercept=no", nodes=4, rounds=2, tolerance=0)
     assert fit.optimum == pytest.approx(tool["value"], rel=1e-12)

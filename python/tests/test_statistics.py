@@ -34,7 +34,7 @@ def read(name="Pima.te"):
     return table.drop(columns="Y"), table.Y, FITS[name]
 
 
-@pytest.mark.parametrize("command", ["solve", "run --transport sim"])
+@pytest.mark.parametrize("command", ["reference", "run --transport sim"])
 @pytest.mark.parametrize("name, left_out", [("Pima.te", 0), ("airquality", 42)])
 def test_the_short_form_has_the_table_of_r(name, left_out, command, tmp_path):
     arguments = [*command.split(), TABLES / f"{name}.csv", "--label=Y", "--output", tmp_path]
