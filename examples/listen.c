@@ -1,6 +1,7 @@
 /*
  * A node driven by a poll loop. Each node reads numbers from stdin, and the swarm tracks the mean of the latest ones.
- * After "p2popt init --nodes 3 --rounds unlimited --output swarm", run "listen swarm/swarm.yaml swarm/node-0.cert_secret".
+ * After "p2popt init --nodes 3 --rounds unlimited --output swarm",
+ * run "listen swarm/swarm.yaml swarm/node-0.cert_secret".
  */
 #include <err.h>
 #include <p2popt.h>

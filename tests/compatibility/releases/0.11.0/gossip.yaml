@@ -10,11 +10,11 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: ">:glu-%Rmy)uVXM(g%W<u$fEfm%.EFPODwX?I7#u"
-    signing-key: "a^vj@qUCvo:}Sb4k[C3XSk?%qs:W+LpOIaP/C1XP"
+    key: "kZSgpc!5vaFN4vEsP<6avvm#CNt7*1]AX&?YqHO$"
+    signing-key: "NSpd>gYpSnbc/94nViCkH}ySQy0uwQ-(J%0U$47J"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "<-=*fw$t2FLop<8bad.XEz9s3=/hN?1c3AaYLOfe"
-    signing-key: "7*&n(7YGUyEBgs[kP)a#oSZq)9g6jU>linYo)Xiv"
+    key: "GBO^%5<#mNqafcK8tzP7W7?=$NRp]O5ifdm4^<ve"
+    signing-key: "}gz85a*?7nt0jd6B$$}67byPyGH)/hENL2T5mdBY"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "l7jHzk}S{%-.%cGv?&LkcEk)p5xX/13bb:]B=ndN"
-    signing-key: "UICeKFJ[a&W=fXh@^[qOP%jjKqF/TbUyA1Hmv0.v"
+    key: "!PPDeDgcsVfNWo<Z[X3EF=)%60B/>B^DCG?(XY4}"
+    signing-key: "dz4!@[KB3pnDBs^[A}rS0O4%bS2)Vq9Vi[GG5C}("

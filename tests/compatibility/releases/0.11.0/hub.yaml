@@ -12,8 +12,8 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "s{Px{<mSEn?x-@+a!y8N/QG.f0v$G3<SHG8D8/?B"
-    signing-key: "NPEFIEOYkm8JZluOKAxgVQn)?k0>&yD#tTX*t-?1"
+    key: "WNg{$@iK2s!FG{5*m*ep5@DFUiAimXUgs#TkX!!X"
+    signing-key: "4!sBGH*^<C?$H%Rg$PR6YUW/Z!v]&HotJZ!)Yue<"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "KsgcIBN1cFKgF@cSyDe-i3^/B?8sQTmz$r5XguSN"
-    signing-key: "^k]%w]0v8QCUbkrH?dM</@:Qen=sNfV{U{tpl(gF"
+    key: "2tLAC}j9e2!lqGH6{@l1Sl6ip(x>)Fn:^./V?:5t"
+    signing-key: "11I@%Kz/ci)5+0{BMsldD=nCH=SG(rWUu=k3^wvN"

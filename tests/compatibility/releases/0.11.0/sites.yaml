@@ -19,11 +19,11 @@ columns: |2
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "u03*kRVzzBtse*)&mRKw6M>b&NHYS@/91?i.K&b&"
-    signing-key: "Xh!h=JC{.YdC%!/7Zaa]egtcSF1f#T?y{#iKdVKx"
+    key: "avqWc5FHmg]HV4j<#6-pC8K%kmDkY}aP87[MJI<R"
+    signing-key: "UEtz}uR3mYxk7]otXuYU1Dcd$N%(UnUCYL@>0bm@"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "9(Zxo.[}AOFW<9+w/LVI>Gyq:6ahTkyhQEfcO-}y"
-    signing-key: "*oQH*-FXXzaoV3/dR.?CN$>^LX*8&Ys#5iW8bqHW"
+    key: ".)WLbdNll8ZfVW+ejbW@@Fzyp@bu*&BSQIXO%M@5"
+    signing-key: "Gu>K9D2z{r4]>!PrevwPVq!16auRww4q:u=2HlZ@"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "O8X.v6g{WE:fzR&]X=b>92wQXgurQK*6nDDef^dZ"
-    signing-key: "7IiP.n<2yy()s]>YRWuq+#&YnjUa0)hg#u-TlH}1"
+    key: "iQlx4!l>ND.m5##.V8mvb)[:wozrCP<E:KDC3.aD"
+    signing-key: "5?tl@[<=wYc<03V+GN>60vH65?6epA-StDK7G1R0"
