@@ -27,6 +27,7 @@ def tool(folder, methods, **options):
     rows = (" ".join(f"{j}:{float(value)!r}" for j, value in enumerate(row, 1)) for row in X)
     (folder / "rows.svm").write_text("".join(f"{int(label)} {row}\n" for label, row in zip(Y, rows)))
     options = {"data": folder / "rows.svm", "problem": PROBLEM, **BUDGET, **options}
+    options = {"attack" if key == "byzantine" else key: value for key, value in options.items()}
     words = [f"--{key.replace('_', '-')}={value}" for key, value in options.items()]
     for label, entry in methods.items():
         words += [*(f"--{key}={value}" for key, value in entry.items()), f"--as={label}"]

@@ -128,7 +128,8 @@ def test_the_frame_equals_that_of_the_tool(tmp_path, settings):
     )
     np.save(tmp_path / "rows.npy", np.c_[Y, X])
     command = [os.environ["P2POPT"], "run", "--data=npy:label=first:rows.npy", "--output=."]
-    subprocess.run(command + [f"--{key}={value}" for key, value in settings.items()], cwd=tmp_path, check=True)
+    options = [f"--{key}={value}".replace("--byzantine", "--attack") for key, value in settings.items()]
+    subprocess.run(command + options, cwd=tmp_path, check=True)
     fit, theirs = p2popt.fit(X, Y, **settings), p2popt.read_run(tmp_path)
     columns = ["round", "value", "gap", "consensus_distance", "bits_per_node"]
     assert_allclose(fit.frame()[columns], theirs[columns], atol=1e-11)

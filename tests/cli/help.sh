@@ -103,7 +103,7 @@ common_options() { p2popt "$1" --help | sed -n '/^Common options:/,/^$/s/^  ... 
 begin_with_ten() {
     [ "$(common_options init)" = 'label data problem nodes output host method compressor topology rounds' ]
     [ "$(common_options run)" = 'label data problem nodes output web method compressor topology rounds' ]
-    [ "$(common_options node)" = 'swarm key output web dry-run allow-disclosure listen control checkpoint resume-if-any' ]
+    [ "$(common_options node)" = 'swarm key output web dry-run allow-disclosure listen control checkpoint resume' ]
 }
 check "init, run and node begin with ten common options" begin_with_ten
 
