@@ -167,6 +167,6 @@ check "lists, reports and advice fit a terminal of 80 columns" reports_fit
 
 shows_automatic_time() { p2popt init --help-all | tr -d '\n' | grep -e '--return-timeout TIME[^[]*\[auto\]'; }
 check "the default of an automatic time is shown as auto" shows_automatic_time
-describes_shard() { p2popt solve --help-all | grep -e '--shard RULE  *how to partition the rows'; }
+describes_shard() { p2popt reference --help-all | grep -e '--shard RULE  *how to partition the rows'; }
 check "the help of --shard describes the partitioning" describes_shard
 echo "1..$n"
