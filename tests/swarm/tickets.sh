@@ -47,7 +47,7 @@ talk() {
     start "$1" "$2" sh -c 'printf "$1" | PROMPT="[y/n]" python3 "$SRCDIR/tests/lib/in_terminal.py" 300 sh -c "$2"' sh "$3" "$4"
 }
 # example COMMAND NUMBER: print this example from the command's help.
-example() { p2popt "$1" --help | sed -n '/^Usage:/q; s/^    \$ //p' | sed -n "$2p"; }
+example() { p2popt "$1" --help | awk '{ printf "%s", sub(/\\$/, "") ? $0 : $0 "\n" }' | sed -n '/^Usage:/q; s/^    \$ //p' | sed -n "$2p"; }
 
 # The inviter consents, and refuses the first guest.
 # A notice about one guest repeats the open question about another, so the inviter has spare answers.

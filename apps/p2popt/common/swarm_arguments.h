@@ -91,7 +91,7 @@ swarm_read_members(const p2p_swarm *swarm, const char *description)
 static inline bool
 swarm_is_service(const p2p_swarm *swarm)
 {
-    return swarm != NULL && *p2p_swarm_get(swarm, "rounds") == 'n';
+    return swarm != NULL && strcmp(p2p_swarm_get(swarm, "rounds"), "unlimited") == 0;
 }
 
 #endif
