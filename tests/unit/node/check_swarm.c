@@ -77,7 +77,7 @@ END_TEST
 START_TEST(the_compressor_suits_the_method_unless_it_is_given)
 {
     static const char *const usual[][2] = { { "nids", "identity" },
-                                            { "ef21", "topk" },
+                                            { "ef21", "topk:k=1%" },
                                             { "sgd", "identity" },
                                             { "fedcom", "qinf:bits=4" },
                                             { "fedcom:up=topk:k=3", "topk:k=3" },

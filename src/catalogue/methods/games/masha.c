@@ -179,4 +179,4 @@ ROW(masha1, "MASHA1: parameter-server method for variational inequalities, with 
 ROW(masha2,
     "MASHA2: parameter-server method for unconstrained variational inequalities, with a contractive compressor; "
     "exact",
-    0, "topk");
+    0, "topk:k=1%");

@@ -122,5 +122,5 @@ static const p2p_option liec_options[] = {
 };
 
 P2PI_ROW(liec_sgd, liec, "liec-sgd", "LIEC-SGD: workers apply their compression errors locally; inexact",
-         "arXiv:2402.11857", liec_options, 0, "topk", .up = &uplink, .down = &downlink,
+         "arXiv:2402.11857", liec_options, 0, "topk:k=1%", .up = &uplink, .down = &downlink,
          P2PI_NEEDS(P2P_CONTRACTIVE, "contractive"), .delta_over = 4);

@@ -102,10 +102,10 @@ static const p2p_option bernoulli_options[] = { P2PI_NEWTON_OPTIONS("auto"), INI
 ROW(fednl, "fednl", "FedNL: Newton's method with compressed Hessian differences", "arXiv:2106.02969", fednl_options,
     NULL, P2P_UNBIASED | P2P_CONTRACTIVE, "unbiased or contractive", P2PI_NEWTON_FEDNL);
 ROW(newton_3pc, "newton-3pc", "fednl with the Hessians of the current round", "arXiv:2206.03588", newton_options,
-    "topk", P2P_CONTRACTIVE, "contractive", P2PI_NEWTON_EF21);
+    "topk:k=1%", P2P_CONTRACTIVE, "contractive", P2PI_NEWTON_EF21);
 ROW(newton_clag, "newton-clag", "newton-3pc that skips sending a Hessian while the stored one is still accurate",
-    "arXiv:2206.03588", lazy_options, "topk", P2P_CONTRACTIVE, "contractive", P2PI_NEWTON_LAZY);
+    "arXiv:2206.03588", lazy_options, "topk:k=1%", P2P_CONTRACTIVE, "contractive", P2PI_NEWTON_LAZY);
 ROW(newton_bag, "newton-bag", "Newton's method that sends uncompressed Hessians in random rounds", "arXiv:2206.03588",
     bernoulli_options, "identity", 0, "", P2PI_NEWTON_COIN);
 ROW(newton_cbag, "newton-cbag", "newton-3pc that sends Hessians in random rounds", "arXiv:2206.03588",
-    bernoulli_options, "topk", P2P_CONTRACTIVE, "contractive", P2PI_NEWTON_COIN_COMPRESSED);
+    bernoulli_options, "topk:k=1%", P2P_CONTRACTIVE, "contractive", P2PI_NEWTON_COIN_COMPRESSED);

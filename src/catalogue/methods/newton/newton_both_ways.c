@@ -116,5 +116,5 @@ static const p2p_option options[] = {
 };
 
 P2PI_ROW(newton_3pc_bc, both_ways, "newton-3pc-bc", "newton-3pc with compression in both directions",
-         "arXiv:2206.03588", options, P2P_METHOD_EXACT | P2P_METHOD_SKETCHES, "topk", .source = &source,
+         "arXiv:2206.03588", options, P2P_METHOD_EXACT | P2P_METHOD_SKETCHES, "topk:k=1%", .source = &source,
          .up = &uplink, .down = &downlink, P2PI_NEEDS(P2P_CONTRACTIVE, "contractive"), .choose = choose);

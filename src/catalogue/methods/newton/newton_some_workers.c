@@ -105,5 +105,5 @@ static const p2p_option options[] = {
 };
 
 P2PI_ROW(newton_3pc_pp, some_workers, "newton-3pc-pp", "newton-3pc with partial participation", "arXiv:2206.03588",
-         options, P2P_METHOD_EXACT | P2P_METHOD_SKETCHES, "topk", .source = &source, .up = &uplink,
+         options, P2P_METHOD_EXACT | P2P_METHOD_SKETCHES, "topk:k=1%", .source = &source, .up = &uplink,
          .down = &p2pi_down_model, P2PI_NEEDS(P2P_CONTRACTIVE, "contractive"));

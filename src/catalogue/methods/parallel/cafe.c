@@ -75,7 +75,7 @@ static const p2pi_compose_link by_direction = { PREDICTED, .finish = keep_direct
 static const p2p_option cafe_options[] = { P2PI_STEP, P2PI_END };
 
 P2PI_ROW(cafe, cafe, "cafe", "CAFe: all workers compress their difference from the previous mean; inexact",
-         "arXiv:2412.04538", cafe_options, 0, "topk", .up = &by_direction, .down = &p2pi_down_direction,
+         "arXiv:2412.04538", cafe_options, 0, "topk:k=1%", .up = &by_direction, .down = &p2pi_down_direction,
          P2PI_NEEDS_CONTRACTIVE, .choose = choose);
 
 /* ---- cafe-s has an additional stage, in which the root sends c */
@@ -135,4 +135,4 @@ static const p2p_stage guided_stages[] = { { guide_point, guide_send, NULL, guid
 
 P2PI_METHOD(cafe_s, cafe, c, "cafe-s", "cafe with the server's gradient as the reference vector; inexact",
             "arXiv:2512.22623", cafe_options, .start = guided_start, P2PI_STAGES(guided_stages),
-            .compressor = "topk");
+            .compressor = "topk:k=1%");

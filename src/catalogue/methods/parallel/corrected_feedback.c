@@ -89,5 +89,5 @@ static const p2p_option options[] = {
 };
 
 P2PI_ROW(ec_sgd_diana, corrected, "ec-sgd-diana", "error feedback with reference vectors; exact", "arXiv:2010.12292",
-         options, P2P_METHOD_EXACT, "topk", .up = &uplink, .down = &downlink, P2PI_NEEDS_CONTRACTIVE,
+         options, P2P_METHOD_EXACT, "topk:k=1%", .up = &uplink, .down = &downlink, P2PI_NEEDS_CONTRACTIVE,
          .delta_over = 10);

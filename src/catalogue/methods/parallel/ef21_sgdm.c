@@ -55,5 +55,5 @@ static const p2p_option options[] = {
 
 P2PI_ROW(ef21_sgdm, ef21_sgdm, "ef21-sgdm",
          "ef21 for a moving average of the gradients: for small minibatches; exact", "arXiv:2305.15155", options,
-         P2P_METHOD_EXACT, "topk", .source = &average, .up = &p2pi_up_reference, .down = &p2pi_down_model,
+         P2P_METHOD_EXACT, "topk:k=1%", .source = &average, .up = &p2pi_up_reference, .down = &p2pi_down_model,
          P2PI_NEEDS_CONTRACTIVE, .choose = choose);

@@ -205,6 +205,6 @@ ec_sgd_start(void *instance, p2p_context *m)
 }
 
 P2PI_COMPOSED(ec_sgd, sampled, "ec-sgd", "error feedback for absolute compressors; inexact", "arXiv:2203.02383",
-              sgd_options, P2P_METHOD_RANGE, "topk");
+              sgd_options, P2P_METHOD_RANGE, "topk:k=1%");
 P2PI_ROW(ec_lsvrg, loopless, "ec-lsvrg", "ec-sgd with variance reduction (loopless SVRG)", "arXiv:2203.02383",
-         svrg_options, P2P_METHOD_RANGE, "topk", .source = &svrg, FEEDBACK);
+         svrg_options, P2P_METHOD_RANGE, "topk:k=1%", .source = &svrg, FEEDBACK);

@@ -327,13 +327,13 @@ static const p2p_option both_ways_options[] = { P2PI_STEP, P2PI_DOWN_SAME, P2PI_
 
 #define MAP(map, downlink) .up = &uplink, .down = &downlink, .choose = choose, .variant = map
 #define ROW(id, name, help, paper, options, map)                                                                     \
-    P2PI_ROW(id, three_point, name, help, paper, options, P2P_METHOD_EXACT, "topk", MAP(map, p2pi_down_model),       \
+    P2PI_ROW(id, three_point, name, help, paper, options, P2P_METHOD_EXACT, "topk:k=1%", MAP(map, p2pi_down_model),  \
              P2PI_NEEDS_CONTRACTIVE)
 
 P2PI_ROW(lag, three_point, "lag", "LAG: a worker sends only if its gradient has changed enough; exact",
          "arXiv:2202.00998", lazy_options, P2P_METHOD_EXACT, "identity", MAP(LAG, p2pi_down_model));
 P2PI_ROW(ef21_bc, three_point, "ef21-bc", "ef21 in both directions; exact", "arXiv:2110.03294", both_ways_options,
-         P2P_METHOD_EXACT, "topk", MAP(EF21, p2pi_down_ef21), P2PI_NEEDS(P2P_CONTRACTIVE, "contractive"));
+         P2P_METHOD_EXACT, "topk:k=1%", MAP(EF21, p2pi_down_ef21), P2PI_NEEDS(P2P_CONTRACTIVE, "contractive"));
 ROW(clag, "clag", "CLAG: lag with compressed differences; exact", "arXiv:2202.00998", lazy_options, CLAG);
 ROW(threepc_v1, "3pcv1", "compresses the difference from the previous gradient, which is also sent; exact",
     "arXiv:2202.00998", step_options, V1);

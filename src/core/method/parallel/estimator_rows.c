@@ -60,11 +60,11 @@ P2PI_ROW(dqsgd, p2pi_compose, "dqsgd", "gradient descent with an unbiased compre
 P2PI_ROW(dcgd, p2pi_compose, "dcgd", "gradient descent with any compressor; a biased compressor may diverge",
          "arXiv:2002.12410", plain_options, P2P_METHOD_ROBUST, NULL, LINKS(any_compressor), .flags = P2P_BY_RULE);
 P2PI_ROW(ef_sgd, p2pi_compose, "ef-sgd", "gradient descent with error feedback; inexact", "arXiv:2009.02388",
-         plain_options, 0, "topk", LINKS(p2pi_up_mean), .memory = P2P_ERROR, .flags = P2P_BY_RULE,
+         plain_options, 0, "topk:k=1%", LINKS(p2pi_up_mean), .memory = P2P_ERROR, .flags = P2P_BY_RULE,
          P2PI_NEEDS_CONTRACTIVE, .delta_over = 10);
 P2PI_ROW(ef_sgd_linear, p2pi_compose, "ef-sgd-linear",
          "error feedback with the same linear compressor at all nodes; exact", "arXiv:2009.02388", plain_options,
-         P2P_METHOD_EXACT, "randk:shared=1,scale=0", LINKS(p2pi_up_mean), .memory = P2P_ERROR,
+         P2P_METHOD_EXACT, "randk:k=1%,shared=1,scale=0", LINKS(p2pi_up_mean), .memory = P2P_ERROR,
          P2PI_NEEDS(P2P_LINEAR, "linear and shared; use randk:shared=1,scale=0"), .delta_over = 10);
 
 /* ---- differences from reference vectors */
@@ -187,7 +187,7 @@ P2PI_ROW(diana, p2pi_compose, "diana", "DIANA: gradient differences with an unbi
          "arXiv:1901.09269", shift_options, P2P_METHOD_EXACT | P2P_METHOD_PROX, NULL, LINKS(p2pi_up_reference),
          P2PI_NEEDS_UNBIASED, .choose = choose_diana);
 P2PI_ROW(ef21, p2pi_compose, "ef21", "EF21: gradient differences with a contractive compressor; exact",
-         "arXiv:2106.05203", shift_options, P2P_METHOD_EXACT | P2P_METHOD_PROX, "topk", LINKS(p2pi_up_reference),
+         "arXiv:2106.05203", shift_options, P2P_METHOD_EXACT | P2P_METHOD_PROX, "topk:k=1%", LINKS(p2pi_up_reference),
          P2PI_NEEDS_CONTRACTIVE, .choose = choose_ef21);
 P2PI_ROW(ef_bv, ef_bv, "ef-bv", "EF-BV: gradient differences, for compressors with bias and variance; exact",
          "arXiv:2205.04180", ef_bv_options, P2P_METHOD_EXACT | P2P_METHOD_PROX, NULL, LINKS(p2pi_up_reference),
