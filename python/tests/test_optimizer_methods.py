@@ -102,7 +102,7 @@ def test_max_byzantine_keeps_the_length_of_equal_updates(topology, nodes):
     )
 
 
-@pytest.mark.parametrize("method", ["heavy-ball", "nesterov", "squarm", "gmc", "def:up=topk", "choco-opt"])
+@pytest.mark.parametrize("method", ["heavy-ball", "nesterov", "squarm", "gmc", "def:up=topk:k=1%", "choco-opt"])
 def test_a_momentum_of_the_method_only_delays_the_updates(method):
     """100 steps of 0.01 would reach 1. A momentum of 0.9 lags by 0.9 / (1 - 0.9) = 9 steps."""
     assert on_a_fitting_graph(slide, method) == pytest.approx([0.91] * 2, abs=0.02)

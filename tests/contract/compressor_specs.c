@@ -7,6 +7,8 @@
 
 static const char *const combinations[] = {
     "identity:vt=bf16",
+    "topk:k=1%",
+    "randk:k=1%",
     "topk:k=10%",
     "topk:k=3,index=fixed",
     "topk:k=20%,index=bitmap",

@@ -104,14 +104,14 @@ END_TEST
  */
 START_TEST(others_have_messages_only)
 {
-    static const char *const specs[] = { "topk",
-                                         "randk",
+    static const char *const specs[] = { "topk:k=1%",
+                                         "randk:k=1%",
                                          "qsgd",
                                          "sign",
                                          "identity:vt=f16",
-                                         "randk:shared=1,send=1",
-                                         "scaled(randk:shared=1)",
-                                         "ef14(topk)",
+                                         "randk:k=1%,shared=1,send=1",
+                                         "scaled(randk:k=1%,shared=1)",
+                                         "ef14(topk:k=1%)",
                                          "topk:k=5+binary" };
     p2p_shape shape = { D, P2P_F64, NODES };
     p2p_env env = env_of(0);

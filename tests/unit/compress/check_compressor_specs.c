@@ -13,7 +13,7 @@ START_TEST(canonical_texts)
 {
     static const char *const texts[][2] = {
         { "topk", "topk" },
-        { "topk:k=1%", "topk" },
+        { "topk:k=10%", "topk" },
         { "topk:k=5,index=gamma", "topk:k=5,index=gamma" },
         { "qinf:bits=2,code=elias", "qinf:code=gamma" },
         { "qsgd:code=gamma,levels=4", "qsgd:levels=4,code=gamma" },
@@ -21,8 +21,8 @@ START_TEST(canonical_texts)
         { "sign-l1:code=fixed", "sign:code=fixed" },
         { "uniform:bits=4", "levels:bits=4" },
         { "uniform", "levels" },
-        { "topk:k=10%+qinf:bits=4", "topk:k=10%+qinf:bits=4" },
-        { "topk:k=10%+sign-l1", "topk:k=10%+sign" },
+        { "topk:k=1%+qinf:bits=4", "topk:k=1%+qinf:bits=4" },
+        { "topk:k=1%+sign-l1", "topk:k=1%+sign" },
         { "scaled(randk:k=10%)", "scaled(randk:k=10%)" },
         { "scaled(randk:k=10%,a=0.5)", "scaled(randk:k=10%,a=0.5)" },
         { "scaled(randk:k=10%,a=0.5,shared=1)", "scaled(randk:k=10%,shared=1,a=0.5)" },

@@ -69,7 +69,7 @@ randk_pick(p2pi_sparsifier *self, p2p_view x, uint32_t *index)
 static const p2pi_sparsifier_vt randk_sparsifier = { .open = randk_open, .pick = randk_pick };
 
 static const p2p_option randk_options[] = {
-    { "k", P2P_OPT_COUNT, "1%", "1", "100%", "number or percentage of the entries that are kept",
+    { "k", P2P_OPT_COUNT, "25%", "1", "100%", "number or percentage of the entries that are kept",
       offsetof(randk_param, k) },
     { "scale", P2P_OPT_BOOL, "1", NULL, NULL, "multiply by d/k: unbiased", offsetof(randk_param, scale) },
     { "shared", P2P_OPT_BOOL, "0", NULL, NULL, "select the same entries at all nodes",

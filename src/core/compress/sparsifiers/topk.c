@@ -35,7 +35,7 @@ topk_pick(p2pi_sparsifier *self, p2p_view x, uint32_t *index)
 
 static const p2pi_sparsifier_vt topk_sparsifier = { .open = topk_open, .pick = topk_pick };
 
-static const p2p_option topk_options[] = { { "k", P2P_OPT_COUNT, "1%", "1", "100%",
+static const p2p_option topk_options[] = { { "k", P2P_OPT_COUNT, "10%", "1", "100%",
                                              "number or percentage of the entries that are kept",
                                              offsetof(topk_param, k) },
                                            P2PI_OPTION_INDEX(topk_param, index),
