@@ -39,7 +39,13 @@ SITUATIONS = [
     ("softmax 56, karate", f"{SOFTMAX} 8x7.npy", f"file:{TOPOLOGIES}/karate.edges", "1mbit", SMALL),
     ("softmax 490, 64 nodes", f"{SOFTMAX} 49x10.npy --nodes 64", "", "100mbit", CONVEX),
     ("mlp, 8 nodes", f"{MLP} shuffled:validation=20% --goal accuracy=0.9", "", "10mbit", NETWORK),
-    ("mlp, ring, Dirichlet", f"{MLP} dirichlet:alpha=0.3,validation=20% --goal accuracy=0.93", "ring", "1mbit", NETWORK),
+    (
+        "mlp, ring, Dirichlet",
+        f"{MLP} dirichlet:alpha=0.3,validation=20% --goal accuracy=0.93",
+        "ring",
+        "1mbit",
+        NETWORK,
+    ),
     ("quadratic game, torus", "--problem quadratic-game --nodes 16", "torus", "10mbit", GAME),
     ("bilinear game, 6 nodes", "--problem bilinear-game --nodes 6", "", "64kbit", GAME),
 ]

@@ -98,7 +98,9 @@ class Site:
         return until(lambda: re.findall(r"^p2popt1\w+$", self.log(role), re.M)[number:])[0]
 
     def join(self, ticket, host=HOST, options=()):
-        self.start("join", ticket, "t.csv", "--site-name", self.name, "--host", host, "--output", "m", *CONSENT, *options)
+        self.start(
+            "join", ticket, "t.csv", "--site-name", self.name, "--host", host, "--output", "m", *CONSENT, *options
+        )
 
     def admit(self, guest, host=HOST, options=()):
         """Invite the guest into the running swarm. With host="nat", the guest accepts no connections."""
