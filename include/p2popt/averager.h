@@ -23,7 +23,7 @@ enum { P2P_NOTE_MAX = 1 << 20 };
 
 /** One layer (tensor) of the gradient. This struct never changes. */
 typedef struct {
-    const char *name; /* matched against the patterns in the `layer` setting */
+    const char *name; /* matched against the patterns in the `layer-compressors` setting */
     size_t dim;       /* number of entries, which may be 0 */
     int exact;        /* 1: send this layer uncompressed */
 } p2p_averager_layer;

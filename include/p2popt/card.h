@@ -23,7 +23,7 @@ typedef struct {
     char signing_key[41];    /* public key that verifies the node's signatures, in Z85 */
 } p2p_card;
 
-/* ---- dynamic membership. The `seats` setting reserves a fixed number of ranks, or seats, of which the founding
+/* ---- dynamic membership. The `max-nodes` setting reserves a fixed number of ranks, or seats, of which the founding
  * nodes occupy the first. Membership changes only through peer records that are signed with the admitting key, which
  * belongs to node 0. You may change the membership of a configuration that is in use, because each node has its own
  * copy of the records, and then pass the change to a node with p2p_node_admit. If the configuration was read from

@@ -89,7 +89,7 @@ typedef struct {
  * set explicitly or the swarm has dynamic membership. In those cases, the log names the link and the meeting waits
  * until it works.
  *
- * With the `seats` setting, more members can join later, and this site holds the key that admits them.
+ * With the `max-nodes` setting, more members can join later, and this site holds the key that admits them.
  *
  * @param out receives the configuration with all nodes, which the caller frees with p2p_swarm_destroy.
  * @param settings the proposed configuration, whose nodes are ignored. This site becomes node 0, followed by the

@@ -339,7 +339,7 @@ typedef struct {
     p2p_health_fn *on_health; /* also supported by p2p_swarm_run */
     p2p_problem *validation;  /* held-out samples, used with `values`; borrowed; not for p2p_swarm_run */
     /**
-     * In continuous mode (rounds=never), receives each converged model, that is, the point of a convergence check
+     * In continuous mode (rounds=unlimited), receives each converged model, that is, the point of a convergence check
      * that met the tolerance and included more than half of the members. The report's verdict contains the optimality
      * measure and those members.
      */
@@ -576,7 +576,7 @@ P2P_API p2p_status p2p_node_wait_mean(p2p_node *self, double *values, size_t cou
  * A neighbour whose key was removed or changed is treated as failed, and a node with the new key can join. Call this
  * function at every neighbour of the affected node.
  *
- * With dynamic membership (the `seats` setting), the node accepts only peer records (see p2p_card) that are signed
+ * With dynamic membership (the `max-nodes` setting), the node accepts only peer records (see p2p_card) that are signed
  * with the admitting key. It forwards them to the others, so a call at one node is enough.
  *
  * @return P2P_OK; P2P_EINVAL if the run has ended, or if `swarm` changes the topology, the endpoints, this node's key

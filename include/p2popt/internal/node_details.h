@@ -16,7 +16,7 @@ extern "C" {
  * Optional settings for tests and the command-line tool, passed as p2p_node_config.details. Any member may be zero.
  */
 typedef struct p2p_node_details {
-    const char *byzantine;    /* attack to simulate; see --byzantine in p2popt-run(1) */
+    const char *byzantine;    /* attack to simulate; see --attack in p2popt-run(1) */
     const p2p_filter *filter; /* filter for outgoing vectors; it is copied, and restricts the node to one thread */
     /**
      * Preloaded shards, as returned by p2p_data_split for the swarm's `data` and `shard` settings, and borrowed until

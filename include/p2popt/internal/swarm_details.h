@@ -80,7 +80,7 @@ typedef struct {
 /** Return the presentation of p2p_swarm_options()[index]. An index out of range gives P2P_KEYS_UNLISTED. */
 P2P_API p2p_key_usage p2p_swarm_key_usage(size_t index);
 
-/** Returns the former name of a renamed setting, which the library still accepts, or NULL if the setting has none. */
+/** Returns the former name of a renamed setting, which the library now refuses, or NULL if the setting has none. */
 P2P_API const char *p2p_swarm_former_name(const char *key);
 
 /**
@@ -96,13 +96,13 @@ P2P_API size_t p2p_swarm_tolerated(const p2p_swarm *self);
 P2P_API const char *p2p_swarm_two_way_topology(const p2p_swarm *self);
 
 /**
- * Compute the site weights of a swarm with `max-byzantine`. They are proportional to the `rows` setting or, failing
+ * Compute the site weights of a swarm with `max-byzantine`. They are proportional to the `site-rows` setting or, failing
  * that, to the shard sizes of a shared file, and are otherwise equal. The largest weights are capped so that any
  * `max-byzantine` sites together hold less than half of the total.
  *
  * @param problem the problem of any one node, which supplies the shard sizes; may be NULL.
  * @param weights receives `nodes` values that sum to 1.
- * @return P2P_OK; P2P_EINVAL if `max-byzantine` or nodes is 0, or `rows` does not have `nodes` entries; P2P_ENOMEM.
+ * @return P2P_OK; P2P_EINVAL if `max-byzantine` or nodes is 0, or `site-rows` does not have `nodes` entries; P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_swarm_weights(const p2p_swarm *swarm, const p2p_problem *problem, size_t nodes,
                                      double *weights);
@@ -158,7 +158,7 @@ P2P_API p2p_status p2p_swarm_set_node_name(p2p_swarm *self, size_t rank, const c
 P2P_API p2p_status p2p_identity_signing_key(const p2p_identity *self, char key[41]);
 
 /**
- * Set `admitter`, the authority that admits new members, to a key from p2p_identity_signing_key followed by a fresh
+ * Set `admission-key`, the authority that admits new members, to a key from p2p_identity_signing_key followed by a fresh
  * random identifier. p2p_swarm_invite does this automatically. Fails with P2P_EINVAL.
  */
 P2P_API p2p_status p2p_swarm_set_admitter(p2p_swarm *self, const char *signing_key);
