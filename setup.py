@@ -14,7 +14,7 @@ except ImportError:  # before setuptools 70
     from wheel.bdist_wheel import bdist_wheel
 
 TREE = Path(__file__).resolve().parent
-PARTS = ["bin/p2popt", "bin/p2popt-lab", "lib/libp2popt.so.6", "share/p2popt"]
+PARTS = ["bin/p2popt", "bin/p2popt-lab", "lib/libp2popt.so.7", "share/p2popt"]
 SCRIPTS = ["javascript/d3/d3.min.js", "javascript/dygraphs/dygraph.min.js"]  # of the web page
 
 

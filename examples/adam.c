@@ -48,7 +48,7 @@ train(p2p_node *node, size_t site)
         if (event.round < ROUNDS)
             train_round(site, event.round);
         else
-            P2P_TRY(p2p_node_finish(node));
+            P2P_TRY(p2p_node_finish_training(node));
         P2P_TRY(p2p_node_next(node, INFINITY, &event));
     }
     P2P_TRY(p2p_node_verdict(node, &verdict));
@@ -59,13 +59,13 @@ train(p2p_node *node, size_t site)
 int
 main(int argc, char **argv)
 {
-    const p2p_optimiser optimiser = { .size = sizeof optimiser,
-                                      .dual = { &dual, 1, P2P_F64 },
-                                      .rates = &rate_of_round,
-                                      .squares = { &square, 1, P2P_F64 } };
-    const p2p_own_loop own = { .size = sizeof own, .x = { &x, 1, P2P_F64 }, .optimiser = &optimiser };
+    const p2p_optimiser_buffers optimiser = { .size = sizeof optimiser,
+                                              .dual = { &dual, 1, P2P_F64 },
+                                              .learning_rates = &rate_of_round,
+                                              .second_moments = { &square, 1, P2P_F64 } };
+    const p2p_loop_config own = { .size = sizeof own, .x = { &x, 1, P2P_F64 }, .optimiser = &optimiser };
     p2p_identity key;
-    p2p_node_config config = { .size = sizeof config, .identity = &key, .own = &own, .background = 1 };
+    p2p_node_config config = { .size = sizeof config, .identity = &key, .loop = &own, .background = 1 };
     p2p_node *node = NULL;
     p2p_status st = argc == 3 ? p2p_swarm_read(&config.swarm, argv[1]) : p2p_fail(P2P_EINVAL, "expected SWARM KEY");
 

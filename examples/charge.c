@@ -93,7 +93,9 @@ open_node(p2p_node **out, p2p_node_config *config, const char *key_file)
 int
 main(int argc, char **argv)
 {
-    const p2p_local_vt f = { .size = sizeof f, .dim = HOURS, .budgets = HOURS, .share = share, .solve = solve };
+    const p2p_coupled_definition f = {
+        .size = sizeof f, .dim = HOURS, .budgets = HOURS, .budget_shares = share, .solve = solve
+    };
     car c = { argc == 5 ? atof(argv[3]) : 0, argc == 5 ? atoi(argv[4]) : 0 };
     p2p_node_config config = { .size = sizeof config };
     p2p_node *node = NULL;
@@ -104,7 +106,7 @@ main(int argc, char **argv)
         return 2;
     }
     if ((st = p2p_swarm_read(&config.swarm, argv[1])) == P2P_OK &&
-        (st = p2p_problem_local(&config.problem, &f, &c)) == P2P_OK &&
+        (st = p2p_problem_new_coupled(&config.problem, &f, &c)) == P2P_OK &&
         (st = open_node(&node, &config, argv[2])) == P2P_OK)
         st = run(node);
     if (st != P2P_OK)

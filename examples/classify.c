@@ -50,7 +50,7 @@ save(const double x[DIM])
     p2p_model *model;
 
     check(p2p_data_read(&data, rows, NULL));
-    check(p2p_problem_new(&f, problem, data, P2P_F64, 0, 1, 0));
+    check(p2p_problem_new_builtin(&f, problem, data, P2P_F64, 0, 1, 0));
     check(p2p_model_new(&model, f, x));
     check(p2p_model_write(model, "model.json"));
     printf("%zu rows, %zu features, %zu classes\n", p2p_data_rows(data), p2p_data_features(data),

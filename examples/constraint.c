@@ -20,9 +20,12 @@ int
 main(void)
 {
     const double lower[DIM] = { 0, 0, 0, 0 }, upper[DIM] = { 4, 8, 8, INFINITY };
-    const p2p_solve_config problem = {
-        .size = sizeof problem, .dim = DIM, .gradient = saddle, .lower = lower, .upper = upper, .game = 1
-    };
+    const p2p_solve_config problem = { .size = sizeof problem,
+                                       .dim = DIM,
+                                       .gradient = saddle,
+                                       .lower = lower,
+                                       .upper = upper,
+                                       .kind = P2P_VARIATIONAL_INEQUALITY };
     double x[DIM] = { 0, 0, 0, 0 };
     p2p_verdict verdict = { .size = sizeof verdict };
 

@@ -66,7 +66,7 @@ static void
 run_area(p2p_swarm *swarm, const p2p_identity &identity, size_t rank, std::vector<double> &prices)
 {
     std::vector<double> surplus(hours);
-    p2p_own_loop own = {};
+    p2p_loop_config own = {};
     p2p_node_config config = {};
     p2p_node *node = nullptr;
 
@@ -78,7 +78,7 @@ run_area(p2p_swarm *swarm, const p2p_identity &identity, size_t rank, std::vecto
     config.swarm = swarm;
     config.rank = rank;
     config.identity = &identity;
-    config.own = &own;
+    config.loop = &own;
     try {
         check(p2p_node_new(&node, &config));
         control(node, areas[rank], prices, surplus);

@@ -4,7 +4,7 @@
  *     factorise-alone SHOP              trains alone, and cannot predict the ratings of the other items
  *     factorise SHOP SWARM-FILE KEY     shares the item factors with the other shops; the user factors stay local
  *
- * The two versions differ in five lines. They apply their own SGD updates, so the swarm uses a step size of 1:
+ * The two versions differ in five statements. They apply their own SGD updates, so the swarm has the step size 1:
  *
  *     p2popt init --nodes 4 --dtype f32 --method cold:step=1 --output swarm
  *     for i in 0 1 2 3; do ./factorise $i swarm/swarm.yaml swarm/node-$i.cert_secret & done

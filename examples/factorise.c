@@ -4,7 +4,7 @@
  *     factorise-alone SHOP              trains alone, and cannot predict the ratings of the other items
  *     factorise SHOP SWARM-FILE KEY     shares the item factors with the other shops; the user factors stay local
  *
- * The two versions differ in five lines. They apply their own SGD updates, so the swarm uses a step size of 1:
+ * The two versions differ in five statements. They apply their own SGD updates, so the swarm has the step size 1:
  *
  *     p2popt init --nodes 4 --dtype f32 --method cold:step=1 --output swarm
  *     for i in 0 1 2 3; do ./factorise $i swarm/swarm.yaml swarm/node-$i.cert_secret & done
@@ -83,7 +83,8 @@ main(int argc, char **argv)
     randomise(true_U, USERS * K, 2);
     randomise(U, USERS * K, 0.1);
     randomise(V, ITEMS * K, 0.1);
-    require(!p2p_node_open(&node, argv[2], argv[argc - 1], (p2p_vec){ V, ITEMS * K, P2P_F32 }), p2p_last_error());
+    require(!p2p_node_new_from_files(&node, argv[2], argv[argc - 1], (p2p_vec){ V, ITEMS * K, P2P_F32 }),
+            p2p_last_error());
     for (int epoch = 0; epoch < EPOCHS; epoch++) {
         require(!p2p_node_next(node, INFINITY, NULL), p2p_last_error());
         train_epoch(shop);

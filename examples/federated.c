@@ -21,7 +21,7 @@ check(p2p_status status)
 
 /* A client encodes its gradient, and returns the length of the message. Entry i of the optimum is i mod 7. */
 static size_t
-run_client(p2p_compressor *compressor, const p2p_env *env, uint8_t *message)
+run_client(p2p_compressor *compressor, const p2p_message_context *env, uint8_t *message)
 {
     double g[DIM];
     size_t length;
@@ -33,7 +33,7 @@ run_client(p2p_compressor *compressor, const p2p_env *env, uint8_t *message)
     return length;
 }
 
-/* Sender and receiver must use the same p2p_env. With MPI, MPI_Allgatherv would go between encoding and decoding. */
+/* Sender and receiver must use the same p2p_message_context. With MPI, MPI_Allgatherv would go between encoding and decoding. */
 static void
 run_round(p2p_compressor *compressor, p2p_aggregator *rule, uint32_t round, uint8_t *message)
 {
@@ -41,7 +41,7 @@ run_round(p2p_compressor *compressor, p2p_aggregator *rule, uint32_t round, uint
     p2p_view gradients[CLIENTS];
 
     for (uint32_t c = 0; c < CLIENTS; c++) {
-        const p2p_env env = { .seed = 1, .node = c, .round = round, .scale = 1 };
+        const p2p_message_context env = { .seed = 1, .node = c, .round = round, .scale = 1 };
         const size_t length = run_client(compressor, &env, message);
         const p2p_vec g = { received[c], DIM, P2P_F64 };
 
@@ -57,7 +57,7 @@ run_round(p2p_compressor *compressor, p2p_aggregator *rule, uint32_t round, uint
 int
 main(void)
 {
-    const p2p_shape shape = { .dim = DIM, .type = P2P_F64, .nodes = CLIENTS };
+    const p2p_vector_shape shape = { .dim = DIM, .type = P2P_F64, .nodes = CLIENTS };
     p2p_compressor *compressor;
     p2p_aggregator *rule;
     uint8_t *message;

@@ -27,13 +27,13 @@ main(void)
 {
     const p2p_layer players[] = {
         { .name = "u", .rows = MOVES, .cols = 1, .offset = 0 },
-        { .name = "v", .rows = MOVES, .cols = 1, .offset = MOVES, .flags = P2P_LAYER_MAX },
+        { .name = "v", .rows = MOVES, .cols = 1, .offset = MOVES, .flags = P2P_LAYER_MAXIMISE },
     };
     const p2p_solve_config problem = {
         .size = sizeof problem,
         .dim = DIM,
         .gradient = operator_of_row,
-        .game = 1,
+        .kind = P2P_VARIATIONAL_INEQUALITY,
         .layers = players,
         .layer_count = 2,
         .set = "simplex|simplex", /* one set for each layer */

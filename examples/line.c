@@ -5,6 +5,7 @@
  */
 #include <math.h>
 #include <p2popt.h>
+#include <p2popt/unstable/averager.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -37,15 +38,15 @@ perform(p2p_averager *averager, p2p_averager_task task)
     do {
         check(p2p_averager_wait(averager, INFINITY, &event));
         if (event == P2P_AVERAGER_GIVE)
-            check(p2p_averager_give(averager, &state, sizeof state));
+            check(p2p_averager_set_state(averager, &state, sizeof state));
         if (event == P2P_AVERAGER_TAKE) {
-            const void *bytes = p2p_averager_state(averager, &length);
+            const void *bytes = p2p_averager_get_state(averager, &length);
 
             if (length != sizeof state)
                 check(p2p_fail(P2P_EPROTO, "a state of %zu bytes: expected %zu", length, sizeof state));
             memcpy(&state, bytes, length);
         }
-    } while (p2p_averager_look(averager)->is_busy);
+    } while (p2p_averager_get_progress(averager)->is_busy);
     return event;
 }
 
@@ -53,7 +54,8 @@ perform(p2p_averager *averager, p2p_averager_task task)
 static void
 train(p2p_averager *averager, double t)
 {
-    while (perform(averager, P2P_TASK_SETTLE) == P2P_AVERAGER_DONE && p2p_averager_look(averager)->steps < STEPS) {
+    while (perform(averager, P2P_TASK_SYNC) == P2P_AVERAGER_DONE &&
+           p2p_averager_get_progress(averager)->steps < STEPS) {
         const double error = state.line[0] + state.line[1] * t - (1 + 2 * t);
         double g[2] = { error, error * t };
         int is_used;

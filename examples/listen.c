@@ -32,7 +32,7 @@ run(p2p_node *node, p2p_event *event)
     while (p2p_node_step(node, event) == P2P_OK && event->kind != P2P_EVENT_END) {
         if (event->kind == P2P_EVENT_GRADIENT) {
             g = x - input;
-            p2p_node_layer(node, P2P_ALL_LAYERS);
+            p2p_node_submit_layer(node, P2P_ALL_LAYERS);
         }
         if (event->kind == P2P_EVENT_ROUND)
             dprintf(STDOUT_FILENO, "%.3f\n", p2p_vec_get(event->x, 0));
@@ -47,11 +47,11 @@ run(p2p_node *node, p2p_event *event)
 int
 main(int argc, char **argv)
 {
-    const p2p_own_loop own = {
-        .size = sizeof own, .x = { &x, 1, P2P_F64 }, .g = { &g, 1, P2P_F64 }, .smoothness = 1, .convexity = 1
+    const p2p_loop_config own = {
+        .size = sizeof own, .x = { &x, 1, P2P_F64 }, .g = { &g, 1, P2P_F64 }, .smoothness = 1, .strong_convexity = 1
     };
     p2p_identity key;
-    p2p_node_config config = { .size = sizeof config, .identity = &key, .own = &own };
+    p2p_node_config config = { .size = sizeof config, .identity = &key, .loop = &own };
     p2p_event event = { .size = sizeof event };
     p2p_node *node;
 

@@ -63,8 +63,8 @@ static p2p_status
 problem_of(void *user, size_t rank, p2p_problem **out)
 {
     const p2p_neighbourhood near = p2p_topology_at(radio, rank);
-    p2p_copy copies[WIDTH];
-    p2p_local_vt f = { .size = sizeof f, .width = WIDTH, .copies = copies, .solve = solve };
+    p2p_consensus_constraint copies[WIDTH];
+    p2p_coupled_definition f = { .size = sizeof f, .width = WIDTH, .copies = copies, .solve = solve };
     robot *r = &robots[rank];
 
     (void)user;
@@ -74,11 +74,11 @@ problem_of(void *user, size_t rank, p2p_problem **out)
     for (size_t k = 2; k < r->dim; k++) {
         const size_t neighbour = near.peers[k / 2 - 1], axis = k % 2;
 
-        copies[f.copy_count++] = (p2p_copy){ .entry = k, .node = neighbour, .source = axis };
+        copies[f.copy_count++] = (p2p_consensus_constraint){ .entry = k, .node = neighbour, .source = axis };
         r->measured[k] = measure(rank, neighbour, axis);
     }
-    f.dim = f.shared = r->dim;
-    return p2p_problem_local(out, &f, r);
+    f.dim = f.shared_count = r->dim;
+    return p2p_problem_new_coupled(out, &f, r);
 }
 
 static void

@@ -78,15 +78,15 @@ static p2p_status
 problem_of(void *user, size_t rank, p2p_problem **out)
 {
     static size_t ranks[NODES];
-    const p2p_problem_vt f = { .size = sizeof f,
-                               .layers = layers,
-                               .layer_count = sizeof layers / sizeof *layers,
-                               .grad = gradient,
-                               .start = start };
+    const p2p_problem_definition f = { .size = sizeof f,
+                                       .layers = layers,
+                                       .layer_count = sizeof layers / sizeof *layers,
+                                       .gradient = gradient,
+                                       .start = start };
 
     (void)user;
     ranks[rank] = rank;
-    return p2p_problem_callback(out, &f, &ranks[rank], P2P_F64);
+    return p2p_problem_new_custom(out, &f, &ranks[rank], P2P_F64);
 }
 
 /* Print the maximum error of node 0 on the samples of all nodes. */

@@ -7,6 +7,7 @@
  */
 #include <math.h>
 #include <p2popt/extension.h>
+#include <p2popt/unstable/method.h>
 #include <string.h>
 
 /* ---- the method EF21: h_i = h_i + C(gradient of f_i - h_i), x = x - step (mean of all h_i) */
@@ -17,51 +18,54 @@ typedef struct {
 } my_ef21;
 
 static p2p_status
-start(void *instance, p2p_context *m)
+start(void *instance, p2p_method_context *m)
 {
     my_ef21 *self = instance;
-    const p2p_collective_config up = {
-        .name = "h", .route = P2P_GATHER, .memory = P2P_REFERENCE, .rate = 1, .gain = 1, .flags = P2P_BY_RULE
-    };
-    const p2p_collective_config down = { .name = "x", .route = P2P_BROADCAST, .compressor = "identity" };
-    p2p_status st = p2p_auto_step(m, 0.5, 2);
+    const p2p_collective_config up = { .name = "h",
+                                       .route = P2P_ROUTE_GATHER,
+                                       .memory = P2P_MEMORY_REFERENCE,
+                                       .rate = 1,
+                                       .gain = 1,
+                                       .flags = P2P_COLLECTIVE_AGGREGATED };
+    const p2p_collective_config down = { .name = "x", .route = P2P_ROUTE_BROADCAST, .compressor = "identity" };
+    p2p_status st = p2p_method_auto_step(m, 0.5, 2);
 
     if (st == P2P_OK)
-        st = p2p_open(m, &self->h, &up);
-    return st == P2P_OK ? p2p_open(m, &self->x, &down) : st;
+        st = p2p_collective_open(m, &self->h, &up);
+    return st == P2P_OK ? p2p_collective_open(m, &self->x, &down) : st;
 }
 
 static p2p_view
-at_x(void *instance, p2p_context *m)
+at_x(void *instance, p2p_method_context *m)
 {
     (void)instance;
     return p2p_view_of(m->x);
 }
 
 static p2p_status
-send_gradient(void *instance, p2p_context *m)
+send_gradient(void *instance, p2p_method_context *m)
 {
-    return p2p_send(m, ((my_ef21 *)instance)->h, p2p_view_of(m->g));
+    return p2p_collective_send(m, ((my_ef21 *)instance)->h, p2p_view_of(m->g));
 }
 
 /* Takes the step in a second stage, because the reference vectors h_i are updated only after the sending stage. */
 static p2p_status
-descend(void *instance, p2p_context *m)
+descend(void *instance, p2p_method_context *m)
 {
     my_ef21 *self = instance;
-    const p2p_status st = p2p_receive(m, self->h, m->g);
+    const p2p_status st = p2p_collective_receive(m, self->h, m->g);
 
     if (st != P2P_OK)
         return st;
     if (m->root)
         p2p_vec_axpy(m->x, -m->step, p2p_view_of(m->g));
-    return p2p_send(m, self->x, p2p_view_of(m->x));
+    return p2p_collective_send(m, self->x, p2p_view_of(m->x));
 }
 
 static p2p_status
-receive_x(void *instance, p2p_context *m)
+receive_x(void *instance, p2p_method_context *m)
 {
-    return p2p_receive(m, ((my_ef21 *)instance)->x, m->x);
+    return p2p_collective_receive(m, ((my_ef21 *)instance)->x, m->x);
 }
 
 static const p2p_stage stages[] = { { .send_point = at_x, .send = send_gradient },
@@ -101,7 +105,7 @@ message_size(size_t dim, size_t block)
 }
 
 static p2p_status
-open_blocks(const void *param, const p2p_shape *shape, size_t *bound, p2p_compressor_constants *constants)
+open_blocks(const void *param, const p2p_vector_shape *shape, size_t *bound, p2p_compressor_constants *constants)
 {
     *bound = message_size(shape->dim, block_of(param));
     constants->delta = 1 / (double)block_of(param);
@@ -147,7 +151,7 @@ decode(p2p_compressor_call *call, const uint8_t *buf, size_t len, p2p_vec y)
 }
 
 static const p2p_option compressor_options[2] = { { "size", P2P_OPT_INT, "4", "1", "256", "entries of a block", 0 } };
-static const p2p_compressor_vt compressor = {
+static const p2p_compressor_definition compressor = {
     .size = sizeof compressor,
     .entry = { .name = "my-block-max",
                .help = "the largest entry of each block",
@@ -181,14 +185,14 @@ medoid(const void *param, const p2p_aggregator_input *in, p2p_vec z)
     p2p_vec_copy(z, in->vectors[best]);
 }
 
-static const p2p_aggregator_vt aggregator = {
+static const p2p_aggregator_definition aggregator = {
     .size = sizeof aggregator,
     .entry = { .name = "my-medoid",
                .help = "the most central vector",
                .source = "examples/plugin.c",
                .options = NULL,
                .param_size = 0 },
-    .least = 1,
+    .extra_vectors = 1,
     .breakdown = "1/2",
     .apply = medoid,
 };

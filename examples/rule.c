@@ -50,14 +50,14 @@ near_apply(const void *param, const p2p_aggregator_input *in, p2p_vec z)
 static const p2p_option near_options[] = { { "width", P2P_OPT_REAL, "1", "0", NULL,
                                              "maximum distance from the median", offsetof(near_param, width) },
                                            { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 } };
-static const p2p_aggregator_vt near_rule = {
+static const p2p_aggregator_definition near_rule = {
     .size = sizeof near_rule,
     .entry = { .name = "my-near",
                .help = "mean of the values near the median",
                .source = "examples/rule.c",
                .options = near_options,
                .param_size = sizeof(near_param) },
-    .least = 1,
+    .extra_vectors = 1,
     .breakdown = "1/2",
     .work_size = sizeof(double),
     .apply = near_apply,
@@ -77,12 +77,15 @@ static p2p_status
 problem_of(void *user, size_t rank, p2p_problem **out)
 {
     static const p2p_layer layer = { .name = "x", .rows = DIM, .cols = 1, .offset = 0, .flags = 0 };
-    const p2p_problem_vt f = {
-        .size = sizeof f, .layers = &layer, .layer_count = 1, .grad = gradient, .smoothness = 1, .convexity = 1
-    };
+    const p2p_problem_definition f = { .size = sizeof f,
+                                       .layers = &layer,
+                                       .layer_count = 1,
+                                       .gradient = gradient,
+                                       .smoothness = 1,
+                                       .strong_convexity = 1 };
 
     (void)user;
-    return p2p_problem_callback(out, &f, measured[rank], P2P_F64);
+    return p2p_problem_new_custom(out, &f, measured[rank], P2P_F64);
 }
 
 static void

@@ -37,11 +37,14 @@ static p2p_status
 start_sensor(sensor *s, size_t rank, p2p_swarm *swarm)
 {
     static const p2p_layer layer = { .name = "average", .rows = 1, .cols = 1, .offset = 0, .flags = 0 };
-    const p2p_problem_vt f = {
-        .size = sizeof f, .layers = &layer, .layer_count = 1, .grad = gradient, .smoothness = 1, .convexity = 1
-    };
+    const p2p_problem_definition f = { .size = sizeof f,
+                                       .layers = &layer,
+                                       .layer_count = 1,
+                                       .gradient = gradient,
+                                       .smoothness = 1,
+                                       .strong_convexity = 1 };
     p2p_node_config config = { .size = sizeof config, .swarm = swarm, .rank = rank };
-    p2p_status st = p2p_problem_callback(&s->problem, &f, s, P2P_F64);
+    p2p_status st = p2p_problem_new_custom(&s->problem, &f, s, P2P_F64);
 
     s->event.size = sizeof s->event;
     config.problem = s->problem;

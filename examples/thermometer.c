@@ -60,7 +60,7 @@ follow_average(p2p_node *node, const char *path)
             break;
         if (event.kind != P2P_EVENT_GRADIENT)
             continue;
-        if (p2p_node_read(node, (p2p_vec){ &average, 1, P2P_F64 }, NULL) == P2P_OK) {
+        if (p2p_node_copy_iterate(node, (p2p_vec){ &average, 1, P2P_F64 }, NULL) == P2P_OK) {
             printf("%.2f\n", average);
             fflush(stdout);
         }
@@ -74,11 +74,11 @@ int
 main(int argc, char **argv)
 {
     /* No `convexity` is declared, because the function of a sensor without a reading is not strongly convex. */
-    const p2p_own_loop own = {
+    const p2p_loop_config own = {
         .size = sizeof own, .x = { &point, 1, P2P_F64 }, .g = { &gradient, 1, P2P_F64 }, .smoothness = 1
     };
     p2p_identity identity;
-    p2p_node_config config = { .size = sizeof config, .identity = &identity, .own = &own, .background = 1 };
+    p2p_node_config config = { .size = sizeof config, .identity = &identity, .loop = &own, .background = 1 };
     p2p_node *node = NULL;
     p2p_status st;
 

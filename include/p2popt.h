@@ -1,19 +1,17 @@
 /*
  * libp2popt: decentralised optimisation by compressed gossip. Include this header to solve a problem or to run a
- * node; see libp2popt(3). p2popt/extension.h adds the interface for custom methods, compressors and aggregators, and
+ * node; see libp2popt(3). p2popt/extension.h adds the interface for custom compressors and aggregators, and
  * p2popt/tables.h adds data sets, built-in problems and trained models.
  */
 #ifndef P2POPT_H
 #define P2POPT_H
 
-#include <p2popt/averager.h>
-#include <p2popt/card.h>
+#include <p2popt/coupled.h>
 #include <p2popt/health.h>
 #include <p2popt/launch.h>
-#include <p2popt/local.h>
-#include <p2popt/meeting.h>
+#include <p2popt/layer.h>
+#include <p2popt/loop.h>
 #include <p2popt/node.h>
-#include <p2popt/own_optimiser.h>
 #include <p2popt/problem.h>
 #include <p2popt/random.h>
 #include <p2popt/solve.h>

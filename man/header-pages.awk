@@ -199,7 +199,7 @@ function summary_of(i) {
 # ---- parts of pages
 
 function header_page(path) {
-    sub(/\//, "-", path)
+    sub(/\/(unstable\/)?/, "-", path)
     return path
 }
 
@@ -369,14 +369,16 @@ FILENAME !~ /\.h$/ {
 }
 FNR == 1 {
     header = FILENAME
-    sub(/.*\//, "p2popt/", header)
+    sub(/.*include\//, "", header)
+    if (header ~ /unstable/)
+        included_by[header] = header
     intro[header] = read_comment($0)
     comment = group = ""
     next
 }
 # The header of an audience includes p2popt.h, and then its parts.
 /^#include <p2popt.h>/ { included_by[header] = header; next }
-/^#include <p2popt\// && header in included_by && included_by[header] == header { included_by[substr($2, 2, length($2) - 2)] = header; next }
+/^#include <p2popt\// && header in included_by && included_by[header] == header && header !~ /unstable/ { included_by[substr($2, 2, length($2) - 2)] = header; next }
 /^\/\*\*/ { comment = read_comment($0); next }
 /^\/\* ---- / { group = squeeze(substr(read_comment($0), 6)); next }
 /^\/\*/ { add("remark", "", read_comment($0)); next }

@@ -85,7 +85,7 @@ print_options(const p2p_option *option)
 }
 
 static bool
-is_recommended(p2p_family family, const p2p_entry *entry)
+is_recommended(p2p_family family, const p2p_component_info *entry)
 {
     const char *name;
 
@@ -95,10 +95,10 @@ is_recommended(p2p_family family, const p2p_entry *entry)
     return false;
 }
 
-static const p2p_entry *
+static const p2p_component_info *
 member_named(size_t family, const char *name)
 {
-    const p2p_entry *entry;
+    const p2p_component_info *entry;
 
     for (size_t i = 0; (entry = p2p_family_entry((p2p_family)family, i)) != NULL; i++)
         if (strcmp(entry->name, name) == 0)
@@ -107,10 +107,10 @@ member_named(size_t family, const char *name)
 }
 
 /* The members of a family in the order of the output: the recommended ones come first. NULL after the last. */
-static const p2p_entry *
+static const p2p_component_info *
 member_at(p2p_family family, size_t place)
 {
-    const p2p_entry *entry;
+    const p2p_component_info *entry;
     const char *name;
 
     for (size_t i = 0; (name = p2p_family_recommended(family, i)) != NULL; i++)
@@ -123,7 +123,7 @@ member_at(p2p_family family, size_t place)
 }
 
 static void
-print_compressor(const p2p_entry *entry, const char *mark)
+print_compressor(const p2p_component_info *entry, const char *mark)
 {
     char class[CLASS_MAX];
 
@@ -135,7 +135,7 @@ print_compressor(const p2p_entry *entry, const char *mark)
 }
 
 static const char *
-mark_of(p2p_family family, const p2p_entry *entry)
+mark_of(p2p_family family, const p2p_component_info *entry)
 {
     const char *evidence = p2p_method_evidence(entry);
 
@@ -147,7 +147,7 @@ mark_of(p2p_family family, const p2p_entry *entry)
 }
 
 static void
-print_member(p2p_family family, const p2p_entry *entry, bool full)
+print_member(p2p_family family, const p2p_component_info *entry, bool full)
 {
     const char *source = "    source:", *mark = mark_of(family, entry);
     const char *evidence = p2p_method_evidence(entry);
@@ -193,7 +193,7 @@ json_options(const p2p_option *option)
 }
 
 static json_t *
-json_member(p2p_family family, const p2p_entry *entry)
+json_member(p2p_family family, const p2p_component_info *entry)
 {
     json_t *member = json_pack("{s:s, s:s, s:b, s:s, s:s?, s:o}", "family", p2p_family_name(family), "name",
                                entry->name, "recommended", is_recommended(family, entry), "help", entry->help,
@@ -219,7 +219,7 @@ typedef struct {
 static void
 print_choice(choice chosen, bool full)
 {
-    const p2p_entry *entry;
+    const p2p_component_info *entry;
 
     if (chosen.family == LIST_KEYS) {
         print_keys(full);
@@ -233,7 +233,7 @@ print_choice(choice chosen, bool full)
 static void
 json_choice(choice chosen, json_t *list)
 {
-    const p2p_entry *entry;
+    const p2p_component_info *entry;
 
     if (chosen.family == LIST_KEYS) {
         json_array_append_new(
@@ -266,7 +266,7 @@ static void
 unknown_word(const char *word)
 {
     p2p_suggestion best = { 0 };
-    const p2p_entry *entry;
+    const p2p_component_info *entry;
     char all[256] = "";
 
     for (size_t i = 0; i < LIST_COUNT; i++) {

@@ -39,7 +39,7 @@ on_report(void *user, const p2p_report *report)
     if (report->end != P2P_END_TOLERANCE)
         return;
     r->rounds = fmax(r->rounds, report->round);
-    r->bytes = fmax(r->bytes, (double)report->bytes_out);
+    r->bytes = fmax(r->bytes, (double)report->bytes_sent);
     r->reached++;
 }
 
@@ -62,13 +62,15 @@ static p2p_status
 tiny_problem(void *user, size_t rank, p2p_problem **out)
 {
     static const p2p_layer layer = { .name = "x", .rows = 4, .cols = 1, .offset = 0, .flags = 0 };
-    p2p_problem_vt table = { .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = tiny_gradient };
+    p2p_problem_definition table = {
+        .size = sizeof table, .layers = &layer, .layer_count = 1, .gradient = tiny_gradient
+    };
 
     if (!((const trial_result *)user)->measures) {
         table.smoothness = 1;
-        table.convexity = 0.05;
+        table.strong_convexity = 0.05;
     }
-    return p2p_problem_callback(out, &table, (void *)rank, P2P_F64);
+    return p2p_problem_new_custom(out, &table, (void *)rank, P2P_F64);
 }
 
 static p2p_swarm *

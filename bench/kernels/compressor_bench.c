@@ -19,7 +19,7 @@
 static double budget = 0.05;
 
 typedef struct {
-    p2p_shape shape;
+    p2p_vector_shape shape;
     p2p_vec x, y;
     double bytes, memcpy_rate;
     bench_techniques limit;
@@ -73,7 +73,7 @@ static void
 measure(const workload *w, const char *spec)
 {
     p2p_compressor *c;
-    p2p_env env = { .seed = 1, .scale = 4 };
+    p2p_message_context env = { .seed = 1, .scale = 4 };
     size_t cap, len;
     uint8_t *buf;
     unsigned traits;
@@ -87,14 +87,14 @@ measure(const workload *w, const char *spec)
     bench_must(p2p_compressor_encode(c, p2p_view_of(w->x), &env, buf, cap, &len), spec);
     bench_must(p2p_compressor_decode(c, &env, buf, len, w->y), spec);
     BENCH_BEST_WITHIN(t, budget, bench_must(p2p_compressor_encode(c, p2p_view_of(w->x), &env, buf, cap, &len), spec));
-    if (traits & P2P_SPARSE)
+    if (traits & P2P_COMPRESSOR_SPARSE)
         row(w, spec, "encode", t, w->limit.read);
     else
-        row(w, spec, "encode", t, traits & P2P_RANDOM ? w->limit.dither : w->limit.pack);
+        row(w, spec, "encode", t, traits & P2P_COMPRESSOR_RANDOM ? w->limit.dither : w->limit.pack);
     BENCH_BEST_WITHIN(t, budget, bench_must(p2p_compressor_decode(c, &env, buf, len, w->y), spec));
-    row(w, spec, "decode", t, traits & P2P_SPARSE ? w->limit.zero : w->limit.unpack);
+    row(w, spec, "decode", t, traits & P2P_COMPRESSOR_SPARSE ? w->limit.zero : w->limit.unpack);
     BENCH_BEST_WITHIN(t, budget, bench_must(p2p_compressor_axpy(c, &env, buf, len, 1, 0.5, w->y), spec));
-    row(w, spec, "decode_add", t, traits & P2P_SPARSE ? 0 : w->limit.unpack);
+    row(w, spec, "decode_add", t, traits & P2P_COMPRESSOR_SPARSE ? 0 : w->limit.unpack);
     free(buf);
     p2p_compressor_destroy(&c);
 }
@@ -105,9 +105,9 @@ is_too_slow(const workload *w, const char *spec)
 {
     enum { LONG = 5000000 };
     const double patience = 0.1;
-    p2p_shape shape = { w->shape.dim / 10, w->shape.type, 1 };
+    p2p_vector_shape shape = { w->shape.dim / 10, w->shape.type, 1 };
     p2p_view part = { w->x.data, shape.dim, shape.type };
-    p2p_env env = { .seed = 1, .scale = 4 };
+    p2p_message_context env = { .seed = 1, .scale = 4 };
     p2p_compressor *c;
     size_t cap, len;
     uint8_t *buf;
@@ -183,7 +183,7 @@ main(int argc, char **argv)
     for (int i = optind; i < argc; i++)
         measure(&w, argv[i]);
     for (size_t i = 0; optind == argc; i++) {
-        const p2p_entry *entry = p2p_family_entry(P2P_FAMILY_COMPRESSOR, i);
+        const p2p_component_info *entry = p2p_family_entry(P2P_FAMILY_COMPRESSOR, i);
 
         if (entry == NULL)
             break;

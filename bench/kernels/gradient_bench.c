@@ -47,7 +47,7 @@ measure(const p2p_data *data, const char *spec, void (*blas)(void))
     p2p_problem *problem;
     size_t dim;
 
-    if (p2p_problem_new(&problem, spec, data, P2P_F64, 0, 1, 1) != P2P_OK)
+    if (p2p_problem_new_builtin(&problem, spec, data, P2P_F64, 0, 1, 1) != P2P_OK)
         bench_fail(spec, p2p_last_error());
     dim = p2p_problem_dim(problem);
     BENCH_BEST_WITHIN(
@@ -112,7 +112,7 @@ measure_net(size_t batch)
     for (size_t j = 0; j < batch * NET_IN; j++)
         n.rows[j] = (float)pixels[j];
     if (p2p_data_from_dense(&data, SAMPLES, NET_IN, pixels, classes) != P2P_OK ||
-        p2p_problem_new(&problem, "mlp:hidden=128", data, P2P_F32, 0, 1, 1) != P2P_OK)
+        p2p_problem_new_builtin(&problem, "mlp:hidden=128", data, P2P_F32, 0, 1, 1) != P2P_OK)
         bench_fail("mlp", p2p_last_error());
     x = (p2p_vec){ n.x, NET_DIM, P2P_F32 };
     g = (p2p_vec){ n.g, NET_DIM, P2P_F32 };

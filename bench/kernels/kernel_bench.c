@@ -121,7 +121,7 @@ measure_start(void)
     p2p_random r = p2p_random_open(1, 2, 3, 4);
     double *normal = bench_memory(x.dim * sizeof *normal), error, sampled, whole;
     p2p_compressor *c;
-    p2p_status st = p2p_compressor_new(&c, "qinf:bits=4", &(p2p_shape){ x.dim, x.type, 1 });
+    p2p_status st = p2p_compressor_new(&c, "qinf:bits=4", &(p2p_vector_shape){ x.dim, x.type, 1 });
 
     BENCH_BEST(sampled, 3, st = st == P2P_OK ? p2pi_measured_error(p2pi_compressor_codec(c), &error) : st);
     if (st != P2P_OK)

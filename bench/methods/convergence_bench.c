@@ -75,7 +75,7 @@ problem_of(void *user, size_t rank, p2p_problem **out)
 {
     const run *self = user;
 
-    return p2p_problem_new(out, problem, self->of->shard[rank], P2P_F64, rank, NODES, 0);
+    return p2p_problem_new_builtin(out, problem, self->of->shard[rank], P2P_F64, rank, NODES, 0);
 }
 
 static void
@@ -158,7 +158,7 @@ open_task(task *self, const char *data)
         if (p2p_data_read(&self->shard[i], data,
                           &(p2p_shard){ .size = sizeof(p2p_shard), .nodes = NODES, .rank = i, .rule = NULL }) !=
                 P2P_OK ||
-            p2p_problem_new(&f, problem, self->shard[i], P2P_F64, i, NODES, 0) != P2P_OK ||
+            p2p_problem_new_builtin(&f, problem, self->shard[i], P2P_F64, i, NODES, 0) != P2P_OK ||
             p2p_problem_constants(f, &L, &mu) != P2P_OK)
             bench_fail(data, p2p_last_error());
         self->dim = p2p_problem_dim(f);
@@ -227,7 +227,7 @@ nominal(const char *compressor, size_t dim)
     p2p_compressor *c = NULL;
     double bits;
 
-    if (p2p_compressor_new(&c, compressor, &(p2p_shape){ dim, P2P_F64, NODES }) != P2P_OK)
+    if (p2p_compressor_new(&c, compressor, &(p2p_vector_shape){ dim, P2P_F64, NODES }) != P2P_OK)
         bench_fail(compressor, p2p_last_error());
     bits = p2p_compressor_constants_of(c)->bits_nominal;
     p2p_compressor_destroy(&c);

@@ -161,7 +161,7 @@ open_shard(experiment *e, const char *problem, const char *data, size_t i)
     double L, mu;
 
     require(p2p_data_read(&rows, data, &shard));
-    require(p2p_problem_new(&e->problems[i], problem, rows, P2P_F64, i, e->nodes, 1));
+    require(p2p_problem_new_builtin(&e->problems[i], problem, rows, P2P_F64, i, e->nodes, 1));
     require(p2p_problem_constants(e->problems[i], &L, &mu));
     e->config.smoothness = fmax(e->config.smoothness, L);
     e->config.convexity = fmin(e->config.convexity, mu);

@@ -1,5 +1,5 @@
 /*
- * Seconds that p2p_node_layer and the swarm key `chunk-size` save on a slow link. Two nodes train over TCP, through a relay
+ * Seconds that p2p_node_submit_layer and the swarm key `chunk-size` save on a slow link. Two nodes train over TCP, through a relay
  * that limits the bandwidth. The program sleeps for each layer, as it would wait for an accelerator.
  */
 #include "../harness/bench.h"
@@ -117,7 +117,7 @@ backpropagate(trainer *self, p2p_node *node)
         for (size_t i = layer * WIDTH; i < (layer + 1) * WIDTH; i++)
             self->g[i] = self->x[i] - (float)(self->config.rank + i % 7);
         if (self->variant->by_layers)
-            check(p2p_node_layer(node, layer));
+            check(p2p_node_submit_layer(node, layer));
     }
 }
 
@@ -126,18 +126,18 @@ open_node(trainer *self)
 {
     static const char *const names[LAYERS] = { "W1", "W2", "W3", "W4", "W5", "W6", "W7", "W8" };
     p2p_layer layers[LAYERS];
-    const p2p_own_loop own = { .size = sizeof own,
-                               .x = { self->x, DIM, P2P_F32 },
-                               .g = { self->g, DIM, P2P_F32 },
-                               .layers = layers,
-                               .layer_count = LAYERS };
+    const p2p_loop_config own = { .size = sizeof own,
+                                  .x = { self->x, DIM, P2P_F32 },
+                                  .g = { self->g, DIM, P2P_F32 },
+                                  .layers = layers,
+                                  .layer_count = LAYERS };
     p2p_node_config config = self->config;
     p2p_node *node;
 
     for (size_t i = 0; i < LAYERS; i++)
         layers[i] = (p2p_layer){ .name = names[i], .rows = WIDTH, .cols = 1, .offset = i * WIDTH, .flags = 0 };
     p2p_vec_zero(own.x);
-    config.own = &own;
+    config.loop = &own;
     config.background = self->variant->background;
     check(p2p_node_new(&node, &config));
     return node;
@@ -192,8 +192,8 @@ main(void)
 {
     static const variant variants[] = { { "whole vector", "0", 0, 0 },
                                         { "8 parts", "131072", 0, 0 },
-                                        { "8 parts, p2p_node_layer", "131072", 1, 0 },
-                                        { "8 parts, p2p_node_layer, background", "131072", 1, 1 } };
+                                        { "8 parts, p2p_node_submit_layer", "131072", 1, 0 },
+                                        { "8 parts, p2p_node_submit_layer, background", "131072", 1, 1 } };
     const double whole = measure(variants);
 
     for (size_t i = 0; i < sizeof variants / sizeof *variants; i++)

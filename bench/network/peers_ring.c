@@ -62,9 +62,12 @@ run_node(p2p_node_config config, task *t)
 {
     static double normal[PERIOD];
     const p2p_layer layer = { .name = "x", .rows = t->dim, .cols = 1, .offset = 0, .flags = 0 };
-    const p2p_problem_vt table = {
-        .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = gradient, .smoothness = 1, .convexity = 1
-    };
+    const p2p_problem_definition table = { .size = sizeof table,
+                                           .layers = &layer,
+                                           .layer_count = 1,
+                                           .gradient = gradient,
+                                           .smoothness = 1,
+                                           .strong_convexity = 1 };
     p2p_random random = p2p_random_open(1, (uint32_t)config.rank, 0, P2P_STREAM_METHOD);
     p2p_node *node;
 
@@ -72,7 +75,7 @@ run_node(p2p_node_config config, task *t)
     p2p_vec_convert((p2p_vec){ t->centre, PERIOD, P2P_F32 }, (p2p_view){ normal, PERIOD, P2P_F64 });
     config.user = t;
     config.on_round = note_round;
-    need(p2p_problem_callback(&config.problem, &table, t, P2P_F32));
+    need(p2p_problem_new_custom(&config.problem, &table, t, P2P_F32));
     need(p2p_node_new(&node, &config));
     need(p2p_node_run(node));
     printf("%.6f\n", (t->ended - t->begun) / t->rounds);

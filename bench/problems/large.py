@@ -81,7 +81,7 @@ def program(problem, A, labels):
         with p2popt.Node(swarm, x, g) as node:
             while node.next():
                 g[:] = share * problem.smooth_part(*own, x)[1]
-            return x, node.verdict.outcome, node.round, node.report.bytes_out
+            return x, node.verdict.outcome, node.round, node.report.bytes_sent
 
     with p2popt.simulate(NODES) as simulation:
         points, outcomes, rounds, sent = zip(*simulation.run(run))

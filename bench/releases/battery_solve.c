@@ -161,16 +161,16 @@ static p2p_status
 problem_of(void *user, size_t rank, p2p_problem **out)
 {
     const p2p_layer layer = { .name = "x", .rows = problem.dim, .cols = 1 };
-    const p2p_problem_vt callbacks = { .size = sizeof callbacks,
-                                       .layers = &layer,
-                                       .layer_count = 1,
-                                       .flags = problem.family->is_vi ? P2P_PROBLEM_GAME : 0,
-                                       .grad = gradient,
-                                       .start = initial_point,
-                                       .lower = is_bounded ? lower : NULL };
+    const p2p_problem_definition callbacks = { .size = sizeof callbacks,
+                                               .layers = &layer,
+                                               .layer_count = 1,
+                                               .flags = problem.family->is_vi ? P2P_PROBLEM_GAME : 0,
+                                               .gradient = gradient,
+                                               .start = initial_point,
+                                               .lower = is_bounded ? lower : NULL };
 
     (void)user;
-    return p2p_problem_callback(out, &callbacks, (void *)rank, dtype);
+    return p2p_problem_new_custom(out, &callbacks, (void *)rank, dtype);
 }
 
 /* The distance from the solution in the operator's units, relative to that of the initial point. */

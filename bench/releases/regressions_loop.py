@@ -22,7 +22,7 @@ def main(dim: int, rounds: int, method: str, compressor: str) -> None:
             while node.next():
                 np.subtract(x, noise[NODES * node.round + rank :][:dim], out=g)
                 clock.setdefault(node.round, time.process_time())
-            return node.round, node.report.bytes_out
+            return node.round, node.report.bytes_sent
 
     with p2popt.simulate(NODES, method=method, compressor=compressor, rounds=rounds) as simulation:
         completed, sent = zip(*simulation.run(train))

@@ -112,7 +112,7 @@ def train_node(model, row, swarm, batches):
         optimiser = node
     train(model, optimiser, batches, row)
     node.leave()
-    return node.report.bytes_out
+    return node.report.bytes_sent
 
 
 def measure(row, seed, steps, training, validation, symbols):

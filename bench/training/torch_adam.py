@@ -73,7 +73,7 @@ def measure(system, make, rate, steps, seed, is_sorted=False, nodes=1, keys=None
             node.leave()
         with torch.no_grad():
             accuracy = (model(x[TRAINING_ROWS:]).argmax(1) == y[TRAINING_ROWS:]).double().mean().item()
-        sent = node.report.bytes_out if node else 0
+        sent = node.report.bytes_sent if node else 0
         return 100 * accuracy, 8 * sent / steps / sum(p.numel() for p in model.parameters())
 
     if system == "pooled":
@@ -86,7 +86,7 @@ def bytes_sent(node):
     if node is None:
         return 0
     time.sleep(1.5)  # a report may be a second old
-    return node.report.bytes_out
+    return node.report.bytes_sent
 
 
 def costs(system, width, steps, **arguments):

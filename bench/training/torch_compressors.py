@@ -80,7 +80,7 @@ def measure(task, compressor, steps, seed):
                     optimizer.step()
                     scheduler.step()
             averager.leave(None, None)
-            return averager.report.bytes_out
+            return averager.report.bytes_sent
 
     sent = p2popt.simulate(NODES, compressor=compressor, seed=seed).run(node)
     with torch.no_grad():

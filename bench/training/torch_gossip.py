@@ -107,7 +107,7 @@ def train(nodes, every, settings, attack, is_sorted, seed):
             nn.functional.cross_entropy(model(x[batch]), y[batch]).backward()
             optimizer.step()
         handle.leave()
-        return 100 * (model(x_test).argmax(1) == y_test).double().mean().item(), handle.report.bytes_out / STEPS
+        return 100 * (model(x_test).argmax(1) == y_test).double().mean().item(), handle.report.bytes_sent / STEPS
 
     accuracies, sent = zip(*simulation.run(node)[:honest])
     return min(accuracies), max(sent)

@@ -121,7 +121,7 @@ def bytes_of_a_step(nodes, pictures, labels, steps):
         optimizer = torch.optim.SGD(model.parameters(), lr=0.05, momentum=0.9)
         train(model, optimizer, pictures[shard], labels[shard], swarm.rank, steps)
         sync.leave()
-        return sync.report.bytes_out / steps
+        return sync.report.bytes_sent / steps
 
     return max(run(node, local_swarm(nodes), patience=3600))
 

@@ -16,7 +16,7 @@ main(void)
     p2p_status st;
 
     if ((st = p2p_swarm_new(&swarm)) == P2P_OK && (st = p2p_swarm_set(swarm, "data", "sample:heart")) == P2P_OK &&
-        (st = p2p_swarm_launched(swarm, &launch)) == P2P_OK)
+        (st = p2p_swarm_bootstrap(swarm, &launch)) == P2P_OK)
         st = p2p_node_new(&node, &(p2p_node_config){ .size = sizeof(p2p_node_config),
                                                      .swarm = swarm,
                                                      .rank = launch.rank,

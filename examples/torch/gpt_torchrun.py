@@ -73,4 +73,4 @@ sync.leave()
 
 with torch.no_grad():
     loss = model(validation.unfold(0, CONTEXT + 1, CONTEXT)[:1000])
-print(f"node {swarm.rank}: validation loss {loss:.6f}, {sync.report.bytes_out} bytes sent\n", end="")
+print(f"node {swarm.rank}: validation loss {loss:.6f}, {sync.report.bytes_sent} bytes sent\n", end="")

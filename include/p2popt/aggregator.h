@@ -76,11 +76,12 @@ typedef struct {
  * If it has an option "f" of type P2P_OPT_INT, that option is taken as the maximum number of Byzantine vectors.
  */
 typedef struct {
-    size_t size;             /* sizeof(p2p_aggregator_vt) */
-    p2p_entry entry;         /* name, help text and options */
-    unsigned least_f, least; /* the aggregator requires at least least_f * f + least vectors */
-    const char *breakdown;   /* breakdown point, such as "1/2", for error messages */
-    size_t work_size;        /* bytes of workspace per vector, or 0 */
+    size_t size;              /* sizeof(p2p_aggregator_definition) */
+    p2p_component_info entry; /* name, help text and options */
+    /** With f attackers, the aggregator requires at least vectors_per_attacker * f + extra_vectors vectors. */
+    unsigned vectors_per_attacker, extra_vectors;
+    const char *breakdown; /* breakdown point, such as "1/2", for error messages */
+    size_t work_size;      /* bytes of workspace per vector, or 0 */
     /**
      * Store the aggregate in z, given the parsed options in `param`. On entry, z holds the previous result, which is
      * initially zero and is saved in checkpoints. It never overlaps an input. The callback must not allocate memory,
@@ -88,7 +89,7 @@ typedef struct {
      * fail with P2P_EUSER.
      */
     void (*apply)(const void *param, const p2p_aggregator_input *in, p2p_vec z);
-} p2p_aggregator_vt;
+} p2p_aggregator_definition;
 
 /**
  * Register a custom aggregator. Call this before creating any node. The struct is copied, but the strings and options
@@ -97,7 +98,7 @@ typedef struct {
  * @return P2P_OK; P2P_EINVAL if a required member is missing or the name is taken; P2P_ENOSPC if 32 custom
  *     aggregators are already registered.
  */
-P2P_API p2p_status p2p_aggregator_register(const p2p_aggregator_vt *table);
+P2P_API p2p_status p2p_aggregator_register(const p2p_aggregator_definition *table);
 
 #ifdef __cplusplus
 }

@@ -109,8 +109,8 @@ P2P_API size_t p2p_data_features(const p2p_data *self);
  * @return P2P_OK; P2P_EPARSE for an unknown problem or option; P2P_EINVAL if a value is out of range, the labels do
  *     not suit the problem, or `data` is missing or not expected; P2P_ENOMEM.
  */
-P2P_API p2p_status p2p_problem_new(p2p_problem **out, const char *spec, const p2p_data *data, p2p_dtype type,
-                                   size_t node, size_t nodes, uint64_t seed);
+P2P_API p2p_status p2p_problem_new_builtin(p2p_problem **out, const char *spec, const p2p_data *data, p2p_dtype type,
+                                           size_t node, size_t nodes, uint64_t seed);
 
 struct p2p_model;
 struct p2p_swarm;
@@ -124,26 +124,26 @@ struct p2p_swarm;
  * @return P2P_OK; P2P_EINVAL or P2P_EPARSE if there is no `data` setting, or the format or an option is invalid;
  *     P2P_EIO.
  */
-P2P_API p2p_status p2p_swarm_set_table(struct p2p_swarm *swarm, const char *file);
+P2P_API p2p_status p2p_swarm_set_data_file(struct p2p_swarm *swarm, const char *file);
 
 /**
- * Privacy options and the initial model for a node that trains on a data set. Pass it in the `table` member of
+ * Privacy options and the initial model for a node that trains on a data set. Pass it in the `data` member of
  * p2p_node_config for a built-in problem. Consent and limits apply to its own data file (shard=own), and to any file
  * that a configuration file names; see p2popt-security(7). Zero the struct, then set the members that you need.
  */
-typedef struct p2p_table_config {
-    size_t size;          /* sizeof(p2p_table_config) */
-    const char *limits;   /* the site's limits, such as "rows=50,sites=4", or "none"; NULL: defaults */
-    int allow_unmasked;   /* 1: consent to a run that may reveal local records, as --allow-disclosure does */
-    int accept_findings;  /* ignored */
-    const char *sent_log; /* optional audit log, to which the node appends what it sent, to whom and when */
+typedef struct p2p_data_config {
+    size_t size;           /* sizeof(p2p_data_config) */
+    const char *limits;    /* the site's limits, such as "rows=50,sites=4", or "none"; NULL: defaults */
+    int allow_disclosure;  /* 1: consent to a run that may reveal local records, as --allow-disclosure does */
+    int accept_findings;   /* ignored */
+    const char *audit_log; /* optional audit log, to which the node appends what it sent, to whom and when */
     /**
      * A borrowed model from which to warm-start a built-in problem, or NULL. Features and classes are matched by
      * name, and those that the model lacks start at 0. The nodes agree on one initial point; see p2popt-results(5). A
      * checkpoint takes precedence. The run fails with P2P_EINVAL if the model is incompatible with the problem.
      */
-    const struct p2p_model *start;
-} p2p_table_config;
+    const struct p2p_model *initial_model;
+} p2p_data_config;
 
 #ifdef __cplusplus
 }

@@ -1,14 +1,11 @@
-/* Umbrella header for writing custom methods, compressors, aggregators and plug-ins. */
+/* Umbrella header for writing custom compressors, aggregators and plug-ins. Methods need unstable/method.h. */
 #ifndef P2POPT_EXTENSION_H
 #define P2POPT_EXTENSION_H
 
 #include <p2popt.h>
 #include <p2popt/aggregator.h>
 #include <p2popt/compressor.h>
-#include <p2popt/method.h>
 #include <p2popt/option.h>
-#include <p2popt/oracle.h>
-#include <p2popt/pace.h>
 #include <p2popt/plugin.h>
 
 #endif

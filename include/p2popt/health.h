@@ -22,22 +22,22 @@ typedef enum {
     P2P_NEIGHBOUR_STANDBY     /* it is taking part, but the link to it is slow, and unused while there is a detour */
 } p2p_neighbour_state;
 
-/** The size in bytes of the `why` member of p2p_neighbour. */
-enum { P2P_WHY_MAX = 200 };
+/** The size in bytes of the `reason` member of p2p_neighbour. */
+enum { P2P_NEIGHBOUR_REASON_MAX = 200 };
 
 /** The state and statistics of the link to one neighbour, as reported by p2p_node_health. */
 typedef struct p2p_neighbour {
     size_t size; /* sizeof(p2p_neighbour), which the caller sets in the first element of an array */
     uint32_t rank;
     p2p_neighbour_state state;
-    uint32_t since_round;         /* round in which the state began */
-    double seconds;               /* time since the state began */
-    char why[P2P_WHY_MAX];        /* reason for the state, or "" */
-    uint64_t bytes_out, bytes_in; /* traffic on this link, including framing and encryption */
-    double rate_out, rate_in;     /* bits per second, averaged over at least the last second */
-    uint64_t resyncs;             /* number of resynchronisations */
-    uint64_t bad;                 /* number of invalid messages from this neighbour */
-    double deadline;              /* current failure-detection timeout in seconds */
+    uint32_t since_round;                  /* round in which the state began */
+    double seconds;                        /* time since the state began */
+    char reason[P2P_NEIGHBOUR_REASON_MAX]; /* reason for the state, or "" */
+    uint64_t bytes_sent, bytes_received;   /* traffic on this link, including framing and encryption */
+    double rate_out, rate_in;              /* bits per second, averaged over at least the last second */
+    uint64_t resyncs;                      /* number of resynchronisations */
+    uint64_t invalid_messages;             /* number of invalid messages from this neighbour */
+    double timeout;                        /* current failure-detection timeout in seconds */
     /**
      * The number of exchanges in which all its messages were used. `straggler-timeout` reduces it for a slow node.
      */
@@ -46,30 +46,30 @@ typedef struct p2p_neighbour {
 
 /** The state and statistics of a running node, as reported by p2p_node_health. */
 typedef struct p2p_health {
-    size_t size;                  /* sizeof(p2p_health), which the caller sets */
-    size_t rank, neighbours;      /* this node's rank and its number of neighbours */
-    uint32_t round;               /* number of completed rounds */
-    int running;                  /* 1 once the node has started iterating */
-    p2p_end end;                  /* P2P_END_NONE until the run ends */
-    double seconds;               /* time since the node started */
-    double compute;               /* seconds spent evaluating gradients */
-    double encode;                /* seconds spent encoding */
-    double decode;                /* seconds spent decoding and updating the iterate */
-    double wait;                  /* seconds spent waiting */
-    double consensus;             /* root mean square distance to the neighbours whose vectors it knows, or NaN */
-    double residual;              /* optimality measure of the latest convergence check (see p2p_measure), or NaN */
-    double value;                 /* local objective from the latest report, or NaN */
-    uint32_t value_round;         /* round in which `value` was computed */
-    uint64_t bits_sent;           /* payload bits, counting a message once however many nodes receive it */
-    uint64_t bytes_out, bytes_in; /* total traffic, including framing and encryption */
-    uint64_t refusals;            /* number of rejected configurations and keys */
-    uint64_t bad;                 /* number of invalid messages from all senders */
-    uint64_t resyncs;             /* number of link resynchronisations */
-    double accuracy, validation_value, validation_accuracy; /* from the same report as `value` */
+    size_t size;              /* sizeof(p2p_health), which the caller sets */
+    size_t rank, neighbours;  /* this node's rank and its number of neighbours */
+    uint32_t round;           /* number of completed rounds */
+    int running;              /* 1 once the node has started iterating */
+    p2p_end end;              /* P2P_END_NONE until the run ends */
+    double seconds;           /* time since the node started */
+    double compute;           /* seconds spent evaluating gradients */
+    double encode;            /* seconds spent encoding */
+    double decode;            /* seconds spent decoding and updating the iterate */
+    double wait;              /* seconds spent waiting */
+    double consensus;         /* root mean square distance to the neighbours whose vectors it knows, or NaN */
+    double optimality;        /* optimality measure of the latest convergence check (see p2p_measure), or NaN */
+    double local_objective;   /* local objective from the latest report, or NaN */
+    uint32_t objective_round; /* round in which `local_objective` was computed */
+    uint64_t bits_sent;       /* payload bits, counting a message once however many nodes receive it */
+    uint64_t bytes_sent, bytes_received;                    /* total traffic, including framing and encryption */
+    uint64_t refusals;                                      /* number of rejected configurations and keys */
+    uint64_t invalid_messages;                              /* number of invalid messages from all senders */
+    uint64_t resyncs;                                       /* number of link resynchronisations */
+    double accuracy, validation_value, validation_accuracy; /* from the same report as `local_objective` */
     double busy;                                            /* as in p2p_report */
     uint64_t local_steps;                                   /* as in p2p_report */
     p2p_waiting waiting;                                    /* as in p2p_report */
-    size_t reached;        /* number of reachable nodes, including this one; 0 before the first round */
+    size_t reachable;      /* number of reachable nodes, including this one; 0 before the first round */
     double check_age;      /* seconds since a convergence check last produced a measure, or NaN */
     double checkpoint_age; /* seconds since the node last wrote a checkpoint, or NaN */
     double model_age; /* in continuous mode: age in seconds of the latest converged model, across restarts, or NaN */

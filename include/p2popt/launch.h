@@ -17,7 +17,7 @@ extern "C" {
  */
 typedef p2p_status p2p_prepare_fn(void *user, p2p_swarm *swarm, size_t nodes);
 
-/** The inputs and outputs of p2p_swarm_launched and p2p_swarm_gather. Zero it, then set `size` and any inputs. */
+/** The inputs and outputs of p2p_swarm_bootstrap and p2p_swarm_bootstrap_allgather. Zero it, then set `size` and any inputs. */
 typedef struct {
     size_t size;             /* sizeof(p2p_launch) */
     const char *interface;   /* network interface to listen on, such as "ib0"; NULL: see p2popt-deploy(7) */
@@ -41,10 +41,10 @@ typedef struct {
  * ignoring any proxy in the environment.
  *
  * @param swarm a configuration without nodes. After an error, it may contain some of them.
- * @return as for p2p_swarm_gather; P2P_EINVAL if no launcher is found; P2P_ENOTSUP under torchrun or if libpmix is
+ * @return as for p2p_swarm_bootstrap_allgather; P2P_EINVAL if no launcher is found; P2P_ENOTSUP under torchrun or if libpmix is
  *     missing; P2P_ETIMEDOUT if some ranks do not arrive in time.
  */
-P2P_API p2p_status p2p_swarm_launched(p2p_swarm *swarm, p2p_launch *launch);
+P2P_API p2p_status p2p_swarm_bootstrap(p2p_swarm *swarm, p2p_launch *launch);
 
 /**
  * Callback that performs an all-gather, like MPI_Allgather. Every rank contributes the `length` bytes at `own`, and
@@ -54,7 +54,7 @@ typedef p2p_status p2p_gather_fn(void *user, const void *own, size_t length, voi
 
 /**
  * Add one node to a configuration for each rank, using the application's all-gather. In other respects this works
- * like p2p_swarm_launched. `gather` is called once, or twice if launch->prepare is set.
+ * like p2p_swarm_bootstrap. `gather` is called once, or twice if launch->prepare is set.
  *
  * No secrets pass through the all-gather. However, anyone who can modify its data can become a member, unless the
  * environment variable P2POPT_SECRET is set at all ranks.
@@ -63,8 +63,8 @@ typedef p2p_status p2p_gather_fn(void *user, const void *own, size_t length, voi
  *     can be opened; P2P_EPROTO if a rank sent invalid data; P2P_EREFUSED if a rank has a different secret;
  *     P2P_ENOMEM; or the error of a callback.
  */
-P2P_API p2p_status p2p_swarm_gather(p2p_swarm *swarm, size_t rank, size_t nodes, p2p_gather_fn *gather,
-                                    p2p_launch *launch);
+P2P_API p2p_status p2p_swarm_bootstrap_allgather(p2p_swarm *swarm, size_t rank, size_t nodes, p2p_gather_fn *gather,
+                                                 p2p_launch *launch);
 
 #ifdef __cplusplus
 }

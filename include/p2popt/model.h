@@ -107,8 +107,8 @@ typedef struct {
      * svm.
      */
     const double *probabilities;
-    size_t labelled; /* number of rows that have a label */
-    size_t foreign;  /* number of rows whose label is unknown to the model, which count as misclassified */
+    size_t labelled;       /* number of rows that have a label */
+    size_t unknown_labels; /* number of rows whose label is unknown to the model, which count as misclassified */
     /**
      * Accuracy, area under the ROC curve, root mean square error and R^2 over the labelled rows. A metric is NaN if
      * it does not apply or is undefined.

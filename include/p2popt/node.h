@@ -5,12 +5,12 @@
  *     p2p_node_step  does one unit of work without blocking
  *     p2p_node_next  returns whenever the node needs a gradient
  *
- * Callbacks run only inside these functions, p2p_node_layer and p2p_node_wait_mean, or on the background thread.
+ * Callbacks run only inside these functions, p2p_node_submit_layer and p2p_node_wait_mean, or on the background thread.
  * These functions are not reentrant, and return P2P_EINVAL if a callback calls them for its own node. A callback that
  * runs on an application thread may throw a C++ exception, which makes the node fail with P2P_EUSER. pthread_cancel
  * takes effect between two units of work and leaves the node usable.
  *
- * Callbacks and other threads may call p2p_node_keep, p2p_node_kept, p2p_node_mean, p2p_node_admit and p2p_node_end.
+ * Callbacks and other threads may call p2p_node_set_app_state, p2p_node_get_app_state, p2p_node_mean, p2p_node_update_members and p2p_node_end.
  * A call from another thread blocks until the current unit of work is complete.
  *
  * Functions that return a status return P2P_EINVAL if a required pointer is NULL.
@@ -18,7 +18,7 @@
 #ifndef P2POPT_NODE_H
 #define P2POPT_NODE_H
 
-#include <p2popt/own_optimiser.h>
+#include <p2popt/loop.h>
 #include <p2popt/problem.h>
 #include <p2popt/status.h>
 #include <p2popt/swarm.h>
@@ -33,30 +33,6 @@ extern "C" {
 
 /** An opaque handle for one node of a swarm. */
 typedef struct p2p_node p2p_node;
-
-/** A node's CURVE key pair, as NUL-terminated Z85 strings. This struct never changes. */
-typedef struct {
-    char public_key[41];
-    char secret_key[41];
-} p2p_identity;
-
-/**
- * Read a key pair from a secret key file. The file is a CZMQ certificate in ZPL format, such as the
- * node-0.cert_secret that p2popt-init(1) writes. Error messages never contain the secret key.
- *
- * @return P2P_OK; P2P_EIO if the file cannot be read; P2P_EPARSE if it is malformed; P2P_EREFUSED if its group or
- *     other users have read or write permission.
- */
-P2P_API p2p_status p2p_identity_read(p2p_identity *out, const char *path);
-/** Generate a random key pair. Returns P2P_EIO if ZeroMQ cannot generate one. */
-P2P_API p2p_status p2p_identity_new(p2p_identity *out);
-/**
- * Append a node and its public keys to a swarm configuration. Unlike p2p_swarm_add, this also records the public
- * signing key that is derived from `identity`. If `identity` is NULL, the node has no keys.
- */
-P2P_API p2p_status p2p_swarm_add_identity(p2p_swarm *swarm, const char *endpoint, const p2p_identity *identity);
-/** Erase a key pair from memory. */
-P2P_API void p2p_identity_clear(p2p_identity *self);
 
 /** Why a run ended. */
 typedef enum {
@@ -105,54 +81,8 @@ typedef struct {
      * With P2P_EVENT_GRADIENT: the number of the minibatch to use. Requests with the same number must use the same
      * samples, because some methods evaluate one minibatch at several points. UINT32_MAX requests the full gradient.
      */
-    uint32_t draw;
+    uint32_t batch_index;
 } p2p_event;
-
-/**
- * The buffers of an application-driven loop, in which the caller computes the gradients. This style of interface is
- * also known as reverse communication; see p2p_node_next. The node copies this struct and the layers, but borrows x
- * and g until it is destroyed. Methods that need Hessians or individual samples are not supported.
- *
- * If the run has a tolerance, as it does by default, the node also requests gradients for its convergence checks; see
- * p2popt-verdict(7). If the configuration sets `rounds` to a number and leaves `tolerance` unset, the tolerance is 0
- * and all rounds are run.
- */
-typedef struct {
-    size_t size; /* sizeof(p2p_own_loop) */
-    /**
-     * The parameters, from which p2p_node_new reads the initial point. Only p2p_node_next and p2p_node_step write to
-     * x. They store the evaluation point with each P2P_EVENT_GRADIENT. With the first P2P_EVENT_END they store the
-     * result, unless the run failed or the node left with a partly submitted gradient. The application may modify x
-     * at any time.
-     */
-    p2p_vec x;
-    /**
-     * The gradient, with the same dimension and type as x. The application may access a layer of g only from
-     * P2P_EVENT_GRADIENT until it submits that layer. At all other times, the node uses g as workspace.
-     *
-     * If g.data is NULL, the application's optimiser updates x in place, and the node uses the evaluation point minus
-     * the updated x as the gradient.
-     */
-    p2p_vec g;
-    const p2p_layer *layers; /* `layer_count` consecutive blocks that cover x */
-    size_t layer_count;      /* 0: x is a single layer */
-    /** The gradient's Lipschitz constant L_i and the strong convexity mu, or 0 if unknown; see p2popt-methods(7). */
-    double smoothness, convexity;
-    int game; /* 1: g is the monotone operator of a variational inequality */
-    /** If 1, the data from p2p_node_keep are part of the initial state, so all nodes start with one node's copy. */
-    int common_kept;
-    /** The feasible set or regulariser as in p2p_problem_vt, or NULL. The initial point is projected onto the set. */
-    const char *set;
-    /**
-     * Bounds on each entry of x as in p2p_problem_vt, or NULL. They are copied, and also apply to the initial point.
-     */
-    const double *lower, *upper;
-    /**
-     * For in-place updates: buffers through which the node corrects the optimiser's gradients, or NULL for no
-     * correction. Setting this member makes acold the default method.
-     */
-    const p2p_optimiser *optimiser;
-} p2p_own_loop;
 
 /** The value of `until` in a p2p_absence for a node that has not returned. */
 #define P2P_STILL_ABSENT UINT32_MAX
@@ -187,18 +117,18 @@ struct p2p_report_details;
 typedef struct {
     size_t size; /* the library's sizeof(p2p_report) */
     size_t rank;
-    uint32_t round;               /* number of completed rounds */
-    p2p_view x;                   /* the current iterate */
-    uint64_t vectors_sent;        /* number of full-length vectors that `bits_sent` encodes */
-    uint64_t bits_sent;           /* payload bits, counting a message once however many nodes receive it */
-    uint64_t bytes_out, bytes_in; /* totals over all neighbours, including framing and encryption */
-    size_t neighbours, absent;    /* number of neighbours, and how many of them are neither live nor on standby */
-    double residual;              /* optimality measure of the latest convergence check, or NaN */
-    double seconds;               /* time since round 0, which is virtual in a simulation */
-    p2p_end end;                  /* P2P_END_NONE except in the final report */
-    const char *parameters;       /* the method as it runs, such as "cold:step=0.39,gossip=0.5,dual=0.5" */
-    double bits_nominal;          /* `bits_sent` by the idealised formulas used in papers */
-    uint32_t resumed;             /* round of the checkpoint from which the node resumed, or 0 */
+    uint32_t round;                      /* number of completed rounds */
+    p2p_view x;                          /* the current iterate */
+    uint64_t vectors_sent;               /* number of full-length vectors that `bits_sent` encodes */
+    uint64_t bits_sent;                  /* payload bits, counting a message once however many nodes receive it */
+    uint64_t bytes_sent, bytes_received; /* totals over all neighbours, including framing and encryption */
+    size_t neighbours, absent; /* number of neighbours, and how many of them are neither live nor on standby */
+    double optimality;         /* optimality measure of the latest convergence check, or NaN */
+    double seconds;            /* time since round 0, which is virtual in a simulation */
+    p2p_end end;               /* P2P_END_NONE except in the final report */
+    const char *parameters;    /* the method as it runs, such as "cold:step=0.39,gossip=0.5,dual=0.5" */
+    double bits_nominal;       /* `bits_sent` by the idealised formulas used in papers */
+    uint32_t resumed;          /* round of the checkpoint from which the node resumed, or 0 */
     /*
      * Seconds spent on gradients, on encoding, and on decoding and updating the iterate. Under p2p_swarm_run, they
      * are NaN unless `on_health` is set.
@@ -206,10 +136,10 @@ typedef struct {
     double compute, encode, decode;
     /**
      * The local objective f_i(x) plus the shared regulariser, so that its mean over the reachable nodes is their
-     * global objective. It is NaN if the problem has no value or config.values is 0.
+     * global objective. It is NaN if the problem has no value or config.report_objective is 0.
      */
-    double value;
-    size_t checked;   /* number of nodes whose data `residual` or `objective` includes */
+    double local_objective;
+    size_t included;  /* number of nodes whose data `optimality` or `objective` includes */
     double objective; /* f(x) plus the regulariser if a convergence check ended the run, otherwise NaN */
     /**
      * All nodes that have been absent since this node started, sorted by rank. With P2P_END_TOLERANCE, the list comes
@@ -221,7 +151,7 @@ typedef struct {
     p2p_view personal;
     double personal_value; /* f_i at `personal`, or NaN */
     /**
-     * The classification accuracy of x on the local samples, from 0 to 1, or NaN without classes or config.values.
+     * The classification accuracy of x on the local samples, from 0 to 1, or NaN without classes or config.report_objective.
      * After the final check of a minibatch run, this and the validation scores cover all nodes; see p2popt-sgd(7).
      */
     double accuracy;
@@ -265,15 +195,6 @@ typedef void p2p_report_fn(void *user, const p2p_report *report);
 /** Callback that runs when the node starts iterating and after each round. */
 typedef void p2p_round_fn(void *user, uint32_t round);
 
-/** Log levels, from the most to the least severe. */
-enum { P2P_LOG_ERROR, P2P_LOG_WARNING, P2P_LOG_NOTICE, P2P_LOG_DEBUG };
-
-/**
- * Callback that receives log messages. It runs on the thread of node `rank`. `level` is one of P2P_LOG_*, and `line`
- * is a single line without a newline, valid only during the call.
- */
-typedef void p2p_log_fn(void *user, int level, size_t rank, const char *line);
-
 /**
  * Callback that reports a failure during start-up. After it returns, the node spends up to 10 s trying to notify its
  * neighbours, so use it to show the error without that delay.
@@ -289,7 +210,7 @@ typedef char *p2p_ask_fn(void *user);
 
 struct p2p_health;
 struct p2p_neighbour;
-struct p2p_table_config;
+struct p2p_data_config;
 struct p2p_node_details;
 
 /**
@@ -325,25 +246,25 @@ typedef struct {
     p2p_resume resume;
     p2p_report_fn *on_report;
     p2p_log_fn *on_log;
-    void *user;              /* passed to every callback */
-    p2p_ask_fn *on_ask;      /* NULL: status queries get no reply */
-    int values;              /* 1: reports include the objective, at the cost of a pass over the local data */
-    p2p_round_fn *on_round;  /* not supported by p2p_swarm_run */
-    size_t threads;          /* number of threads for built-in gradients and chunks; 0: the `threads` setting */
-    const p2p_own_loop *own; /* selects an application-driven loop instead of `problem` */
+    void *user;                  /* passed to every callback */
+    p2p_ask_fn *on_ask;          /* NULL: status queries get no reply */
+    int report_objective;        /* 1: reports include the objective, at the cost of a pass over the local data */
+    p2p_round_fn *on_round;      /* not supported by p2p_swarm_run */
+    size_t threads;              /* number of threads for built-in gradients and chunks; 0: the `threads` setting */
+    const p2p_loop_config *loop; /* selects an application-driven loop instead of `problem` */
     /**
      * If 1, a library thread keeps the node running between the application's calls, from the first step on.
      * Neighbours then wait for the application indefinitely. Callbacks may run on this thread and must not throw.
      */
     int background;
     p2p_health_fn *on_health; /* also supported by p2p_swarm_run */
-    p2p_problem *validation;  /* held-out samples, used with `values`; borrowed; not for p2p_swarm_run */
+    p2p_problem *validation;  /* held-out samples, used with `report_objective`; borrowed; not for p2p_swarm_run */
     /**
      * In continuous mode (rounds=unlimited), receives each converged model, that is, the point of a convergence check
      * that met the tolerance and included more than half of the members. The report's verdict contains the optimality
      * measure and those members.
      */
-    p2p_report_fn *on_check;
+    p2p_report_fn *on_model;
     /**
      * An existing directory in which a continuous-mode node with convergence checks saves its problem and its latest
      * converged model; see p2popt-membership(7). It defaults to `checkpoint`. If both are NULL, the swarm starts from
@@ -356,7 +277,7 @@ typedef struct {
      * Privacy options and the initial model for a run on a data set, or NULL for the defaults. The struct is declared
      * in p2popt/tables.h, and is borrowed until the node is destroyed.
      */
-    const struct p2p_table_config *table;
+    const struct p2p_data_config *data;
     const struct p2p_node_details *details; /* reserved for the commands and Python; leave it NULL */
 } p2p_node_config;
 
@@ -375,7 +296,7 @@ P2P_API p2p_status p2p_node_new(p2p_node **out, const p2p_node_config *config);
 
 /**
  * Create a node for an application whose optimiser updates x in place. The node uses an application-driven loop
- * without a gradient buffer (see p2p_own_loop) and a background thread. Drive it with p2p_node_next.
+ * without a gradient buffer (see p2p_loop_config) and a background thread. Drive it with p2p_node_next.
  *
  * @param out receives the node, which the caller frees with p2p_node_destroy.
  * @param swarm_file the configuration written by p2popt-init(1).
@@ -384,7 +305,7 @@ P2P_API p2p_status p2p_node_new(p2p_node **out, const p2p_node_config *config);
  * @return P2P_OK; P2P_EREFUSED if no node has this key; otherwise the errors of p2p_swarm_read, p2p_identity_read and
  *     p2p_node_new.
  */
-P2P_API p2p_status p2p_node_open(p2p_node **out, const char *swarm_file, const char *key_file, p2p_vec x);
+P2P_API p2p_status p2p_node_new_from_files(p2p_node **out, const char *swarm_file, const char *key_file, p2p_vec x);
 
 /**
  * Run a node to completion on the calling thread. The node connects to its neighbours, iterates until the run ends,
@@ -428,7 +349,7 @@ P2P_API int p2p_node_fd(p2p_node *self);
 
 /**
  * Submit a gradient and run the node until it needs the next one or ends. This function requires an
- * application-driven loop; see p2p_own_loop. If no gradient has been requested, as on the first call, none is
+ * application-driven loop; see p2p_loop_config. If no gradient has been requested, as on the first call, none is
  * submitted.
  *
  * @param seconds the timeout, from 0 to INFINITY. A stage that has already started is completed.
@@ -440,7 +361,7 @@ P2P_API int p2p_node_fd(p2p_node *self);
  */
 P2P_API p2p_status p2p_node_next(p2p_node *self, double seconds, p2p_event *event);
 
-/** For p2p_node_layer: all layers that have not been submitted yet. */
+/** For p2p_node_submit_layer: all layers that have not been submitted yet. */
 #define P2P_ALL_LAYERS SIZE_MAX
 
 /**
@@ -453,7 +374,7 @@ P2P_API p2p_status p2p_node_next(p2p_node *self, double seconds, p2p_event *even
  * @return P2P_OK; P2P_EINVAL if the node is not waiting for this layer; P2P_EDIVERGED if the gradient was rejected
  *     because it is not finite.
  */
-P2P_API p2p_status p2p_node_layer(p2p_node *self, size_t layer);
+P2P_API p2p_status p2p_node_submit_layer(p2p_node *self, size_t layer);
 
 /**
  * Ask all nodes to stop after the same round. The call returns immediately, and is safe in signal handlers and on
@@ -466,7 +387,7 @@ P2P_API void p2p_node_stop(p2p_node *self);
 
 /**
  * Signal that the application's optimiser has taken its last step. This requires an application-driven loop with a
- * p2p_optimiser. Keep calling p2p_node_next, without taking further steps, until P2P_EVENT_END.
+ * p2p_optimiser_buffers. Keep calling p2p_node_next, without taking further steps, until P2P_EVENT_END.
  *
  * The node continues to gossip until all reachable nodes have finished. They then end with P2P_END_STOPPED, and
  * receive the mean of their models and a common verdict. The verdict lists a node as missing if, after it finished,
@@ -474,7 +395,7 @@ P2P_API void p2p_node_stop(p2p_node *self);
  *
  * @return P2P_OK; P2P_ENOTSUP if the method does not use the optimiser; P2P_EINVAL if the node is not iterating.
  */
-P2P_API p2p_status p2p_node_finish(p2p_node *self);
+P2P_API p2p_status p2p_node_finish_training(p2p_node *self);
 
 /** Whether a node leaves its run permanently or temporarily. */
 typedef enum {
@@ -503,7 +424,7 @@ P2P_API void p2p_node_leave(p2p_node *self, p2p_leaving how);
  *
  * @return P2P_OK; P2P_ENOTSUP in round 0 or at any other point of a round; P2P_EIO; P2P_ENOMEM.
  */
-P2P_API p2p_status p2p_node_save(p2p_node *self, const char *path);
+P2P_API p2p_status p2p_node_checkpoint(p2p_node *self, const char *path);
 
 /**
  * Copy the iterate of the latest completed round. This is safe on other threads while the node is running.
@@ -513,27 +434,27 @@ P2P_API p2p_status p2p_node_save(p2p_node *self, const char *path);
  * @return P2P_OK; P2P_EINVAL if x has the wrong dimension or type; P2P_ETIMEDOUT if no round has completed since this
  *     function was first called, in which case try again later; P2P_ENOMEM.
  */
-P2P_API p2p_status p2p_node_read(p2p_node *self, p2p_vec x, uint32_t *round);
+P2P_API p2p_status p2p_node_copy_iterate(p2p_node *self, p2p_vec x, uint32_t *round);
 
 /**
  * Store application data, such as optimiser state, for crash recovery. The bytes are copied and replace any earlier
  * data. The node saves them in every checkpoint, and sends them to neighbours that join without one. Retrieve them
- * with p2p_node_kept.
+ * with p2p_node_get_app_state.
  *
  * @param length the number of bytes: at most 64 KiB plus four times the size of the iterate, and never more than 1
  *     GiB.
  * @return P2P_OK; P2P_EINVAL if the data are too long; P2P_ENOMEM.
  */
-P2P_API p2p_status p2p_node_keep(p2p_node *self, const void *bytes, size_t length);
+P2P_API p2p_status p2p_node_set_app_state(p2p_node *self, const void *bytes, size_t length);
 
 /**
- * Retrieve the application data stored by p2p_node_keep. At most `capacity` bytes are copied. Data recovered from a
+ * Retrieve the application data stored by p2p_node_set_app_state. At most `capacity` bytes are copied. Data recovered from a
  * checkpoint or a neighbour are available once the node starts iterating. If the aggregator tolerates f Byzantine
  * nodes, data from neighbours are accepted only if f + 1 of them sent identical copies.
  *
  * @return the full length of the data in bytes, which may exceed `capacity`, or 0 if there are none.
  */
-P2P_API size_t p2p_node_kept(p2p_node *self, void *bytes, size_t capacity);
+P2P_API size_t p2p_node_get_app_state(p2p_node *self, void *bytes, size_t capacity);
 
 /** The maximum number of values that p2p_node_mean averages at once. */
 enum { P2P_MEAN_MAX = 4096 };
@@ -576,18 +497,18 @@ P2P_API p2p_status p2p_node_wait_mean(p2p_node *self, double *values, size_t cou
  * A neighbour whose key was removed or changed is treated as failed, and a node with the new key can join. Call this
  * function at every neighbour of the affected node.
  *
- * With dynamic membership (the `max-nodes` setting), the node accepts only peer records (see p2p_card) that are signed
+ * With dynamic membership (the `max-nodes` setting), the node accepts only peer records (see p2p_peer) that are signed
  * with the admitting key. It forwards them to the others, so a call at one node is enough.
  *
  * @return P2P_OK; P2P_EINVAL if the run has ended, or if `swarm` changes the topology, the endpoints, this node's key
  *     or, with dynamic membership, a founder's key; P2P_EIO if the peer records cannot be saved; P2P_ENOTSUP unless
  *     the `security` setting is curve; P2P_ENOMEM.
  */
-P2P_API p2p_status p2p_node_admit(p2p_node *self, p2p_swarm *swarm);
+P2P_API p2p_status p2p_node_update_members(p2p_node *self, p2p_swarm *swarm);
 
 /**
  * Return a view of the node's iterate, which is the result once the run has ended. If another thread is running the
- * node, use p2p_node_read instead.
+ * node, use p2p_node_copy_iterate instead.
  *
  * The view's `data` is NULL before the first round, and stays NULL if the run fails or is stopped before then. The
  * view is valid until the node is destroyed. In continuous mode, it is valid only until the next step, because the
@@ -643,7 +564,7 @@ typedef struct {
  * reports.
  *
  * @param config applies to all nodes. Its members rank, identity, problem, validation, listen, listen_fd, on_ask,
- *     on_round, own, background and table->sent_log must be 0.
+ *     on_round, loop, background and data->audit_log must be 0.
  * @param transport "sim" for a deterministic single-threaded simulation with a virtual clock, optionally with
  *     parameters as in "sim:latency=1ms,bandwidth=1Gbps,compute=10ms", or "inproc" for one thread per node. With
  *     "inproc", callbacks run on library threads and must not throw.

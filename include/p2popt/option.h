@@ -87,7 +87,7 @@ typedef struct {
     const char *source;        /* citation for the algorithm */
     const p2p_option *options; /* the option table, or NULL */
     size_t param_size;         /* size in bytes of the parameter struct that receives the options */
-} p2p_entry;
+} p2p_component_info;
 
 /** Resolve a count for a given dimension. The result is the count or ceil(share * dim), clamped to [1, dim]. */
 P2P_API size_t p2p_count_of(p2p_count count, size_t dim);

@@ -2,6 +2,7 @@
 #ifndef P2POPT_PROBLEM_H
 #define P2POPT_PROBLEM_H
 
+#include <p2popt/layer.h>
 #include <p2popt/status.h>
 #include <p2popt/vector.h>
 #include <stddef.h>
@@ -11,43 +12,25 @@
 extern "C" {
 #endif
 
-/**
- * A named block of the parameter vector, such as a weight matrix or one player's strategy. It holds rows x cols
- * entries in row-major order, starting at index `offset`. Use cols = 1 for a vector. A problem's layers must be
- * non-empty and follow each other without gaps from offset 0. This struct never changes.
- */
-typedef struct {
-    const char *name; /* required */
-    size_t rows, cols, offset;
-    unsigned flags; /* P2P_LAYER_* flags */
-} p2p_layer;
-/** Flags for the `flags` member of p2p_layer. */
+/** Flags for the `flags` member of p2p_problem_definition. */
 enum {
-    P2P_LAYER_DECAY = 1, /* weight decay and regularisation apply */
-    P2P_LAYER_MAX = 2,   /* belongs to the maximising player, so `grad` returns the negative gradient for it */
-    P2P_LAYER_F16 = 4,   /* the application stores it as float16, so compressors send its entries in that format */
-    P2P_LAYER_BF16 = 8   /* the same for bfloat16 */
-};
-
-/** Flags for the `flags` member of p2p_problem_vt. */
-enum {
-    P2P_PROBLEM_GAME = 1, /* a variational inequality: `grad` evaluates a monotone operator F_i */
-    P2P_PROBLEM_ZERO = 2, /* f = 0, so methods need not request gradients */
-    P2P_PROBLEM_PROX = 4, /* has a feasible set or shared regulariser, which the method must support */
+    P2P_PROBLEM_GAME = 1,      /* a variational inequality: `gradient` evaluates a monotone operator F_i */
+    P2P_PROBLEM_CONSENSUS = 2, /* f = 0, so methods need not request gradients */
+    P2P_PROBLEM_PROX = 4,      /* has a feasible set or shared regulariser, which the method must support */
     /** A neural network whose inputs are of order 1. If L is unknown, step=auto guesses a step size. */
-    P2P_PROBLEM_NETWORK = 8,
+    P2P_PROBLEM_NEURAL_NETWORK = 8,
     /**
-     * `grad` returns a pseudo-gradient: x minus the result of local steps from x. If L is unknown, step=auto is 1.
+     * `gradient` returns a pseudo-gradient: x minus the result of local steps from x. If L is unknown, step=auto is 1.
      */
-    P2P_PROBLEM_UPDATES = 16,
+    P2P_PROBLEM_PSEUDO_GRADIENT = 16,
     /** f_i is known to be nonconvex, so methods that need positive definite Hessians reject the problem. */
     P2P_PROBLEM_NONCONVEX = 32,
     /** f_i is strictly convex and thus has at most one minimiser, although mu may be 0, as with an intercept. */
-    P2P_PROBLEM_STRICT = 64
+    P2P_PROBLEM_STRICTLY_CONVEX = 64
 };
 
 /*
- * A problem is either a minimisation or a variational inequality, which identifiers call a game. A solution of the
+ * A problem is either a minimisation or a variational inequality. A solution of the
  * latter is a point z* in the feasible set Z such that
  *
  *     F(z*)'(z - z*) >= 0 for all z in Z,    F(z) = (1/n) sum_i F_i(z).
@@ -58,25 +41,25 @@ enum {
  */
 
 /**
- * The callbacks and properties of a user-defined problem, for p2p_problem_callback. Zero the struct, then set `size`,
- * `grad`, at least one layer, and any other members that you need.
+ * The callbacks and properties of a user-defined problem, for p2p_problem_new_custom. Zero the struct, then set `size`,
+ * `gradient`, at least one layer, and any other members that you need.
  *
  * Vectors have as many entries as all layers together, and the node's element type. `idx` lists `count` local sample
  * indices, or is NULL for all samples. Callbacks run only on the node's thread, and return P2P_OK or the result of
  * p2p_fail.
  */
 typedef struct {
-    size_t size; /* sizeof(p2p_problem_vt) */
+    size_t size; /* sizeof(p2p_problem_definition) */
     const p2p_layer *layers;
     size_t layer_count;
     size_t samples; /* number of local samples, or 0 if the objective is not a sum over samples */
     unsigned flags; /* P2P_PROBLEM_* flags */
     /** Store the gradient or operator value at x in g. Returning an error makes the node fail. */
-    p2p_status (*grad)(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g);
+    p2p_status (*gradient)(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g);
     /** Store f_i(x) in *value. If this is NULL, the objective is not reported. */
-    p2p_status (*value)(void *user, p2p_view x, const size_t *idx, size_t count, double *value);
+    p2p_status (*objective)(void *user, p2p_view x, const size_t *idx, size_t count, double *value);
     /** The gradient's Lipschitz constant L_i and the strong convexity mu, or 0 if unknown; see p2popt-methods(7). */
-    double smoothness, convexity;
+    double smoothness, strong_convexity;
     /**
      * A feasible set or regulariser from p2popt-problems(7), such as "simplex" or "(box:lo=0,hi=1)", or NULL. To give
      * each layer its own, separate them as in "simplex|ball:r=2". The string is not retained. Neighbours with
@@ -109,7 +92,7 @@ typedef struct {
      * `prox`. With `set`, they are allowed only on entries whose set is "none", "l1" or "simplex".
      */
     const double *lower, *upper;
-} p2p_problem_vt;
+} p2p_problem_definition;
 
 /** An opaque handle for one node's objective or operator. Only one thread at a time may use it. */
 typedef struct p2p_problem p2p_problem;
@@ -123,9 +106,13 @@ typedef struct p2p_problem p2p_problem;
  * @param type the element type of the vectors that the callbacks receive.
  * @return P2P_OK; P2P_EINVAL if a member is missing or invalid; P2P_EPARSE if `set` is malformed; P2P_ENOMEM.
  */
-P2P_API p2p_status p2p_problem_callback(p2p_problem **out, const p2p_problem_vt *table, void *user, p2p_dtype type);
+P2P_API p2p_status p2p_problem_new_custom(p2p_problem **out, const p2p_problem_definition *table, void *user,
+                                          p2p_dtype type);
 /** Free a problem and set the pointer to NULL. *self may be NULL. */
 P2P_API void p2p_problem_destroy(p2p_problem **self);
+
+/** Return the dimension of x, summed over all layers. */
+P2P_API size_t p2p_problem_dim(const p2p_problem *self);
 
 #ifdef __cplusplus
 }

@@ -15,7 +15,7 @@ extern "C" {
 
 /**
  * Stream numbers, which keep unrelated uses of randomness independent. Compressors add 16 * part + 256 * slot to
- * theirs, where part is the position in a chain of compressors and slot comes from p2p_env.
+ * theirs, where part is the position in a chain of compressors and slot comes from p2p_message_context.
  */
 enum {
     P2P_STREAM_DATA = 0,

@@ -9,7 +9,7 @@ extern "C" {
 #endif
 
 /**
- * One column of a data set and its encoding. A numeric column becomes the single feature (value - offset) / spread. A
+ * One column of a data set and its encoding. A numeric column becomes the single feature (value - offset) / scale. A
  * categorical (text) column is one-hot encoded, with one unscaled 0/1 feature per level.
  *
  * This struct never changes.
@@ -19,7 +19,7 @@ typedef struct {
     size_t level_count;        /* number of categories, or 0 for a numeric column */
     const char *const *levels; /* the distinct category names, in UTF-8 */
     double mean;               /* the unscaled mean, which P2P_MISSING_MEAN imputes for missing values */
-    double offset, spread;     /* 0 and 1 without scaling; spread > 0 */
+    double offset, scale;      /* 0 and 1 without scaling; scale > 0 */
 } p2p_column;
 
 /** How numeric columns are scaled. These are the values of the `scale` option in p2popt-data(7). */

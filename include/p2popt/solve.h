@@ -14,7 +14,9 @@
 #ifndef P2POPT_SOLVE_H
 #define P2POPT_SOLVE_H
 
-#include <p2popt/node.h>
+#include <p2popt/layer.h>
+#include <p2popt/status.h>
+#include <p2popt/verdict.h>
 
 #ifdef __cplusplus
 extern "C" {
@@ -37,7 +39,7 @@ typedef p2p_status p2p_gradient_fn(void *user, size_t rank, const double *x, dou
  *
  * @return P2P_OK, or the result of p2p_fail to abort the run with that status.
  */
-typedef p2p_status p2p_value_fn(void *user, size_t rank, const double *x, double *value);
+typedef p2p_status p2p_objective_fn(void *user, size_t rank, const double *x, double *value);
 
 /**
  * Observe the progress of a run, and optionally stop it. It is called on the calling thread after every round except
@@ -76,11 +78,8 @@ typedef struct {
      * bounds.
      */
     const char *set;
-    /**
-     * If 1, `gradient` evaluates a monotone operator F_i, and the swarm solves the variational inequality for the
-     * mean of the F_i; see p2popt-vi(7).
-     */
-    int game;
+    /** In a variational inequality, `gradient` evaluates a monotone operator F_i; see p2popt-vi(7). */
+    p2p_problem_kind kind;
     /**
      * Space-separated settings from p2popt-swarm(5), such as "topology=complete tolerance=1e-6", or NULL. They
      * override those in the configuration file. `batch` declares that `gradient` draws its own minibatches of that
@@ -98,7 +97,7 @@ typedef struct {
      * Evaluates f_i, so that the verdict can report the objective. With minibatches, the result is also compared with
      * the initial point. NULL: the objective is reported as NaN.
      */
-    p2p_value_fn *value;
+    p2p_objective_fn *objective;
     /**
      * Divides x into consecutive blocks, such as the strategies of two players, each of which can have its own set.
      * The layers must cover exactly `dim` entries.
@@ -113,7 +112,7 @@ typedef struct {
      * it is unknown. With it, the verdict of a minimisation is a certified bound on f(x) - f*, to which a tolerance
      * then refers. A run that observes less curvature logs a warning and certifies nothing; see p2popt-verdict(7).
      */
-    double convexity;
+    double strong_convexity;
 } p2p_solve_config;
 
 /**
@@ -138,7 +137,7 @@ P2P_API p2p_status p2p_solve(const p2p_solve_config *problem, const char *swarm_
  * Solve a problem by simulating all nodes on the calling thread. This works like p2p_solve, but needs no files or
  * sockets.
  *
- * The verdict counts the work of one node, normally node 0. If `value` is given, the verdict always contains the
+ * The verdict counts the work of one node, normally node 0. If `objective` is given, the verdict always contains the
  * objective at x, even if the run has not converged.
  *
  * With `max-byzantine` f, a certificate that excludes up to f nodes is a success unless it is only a loss ratio, so

@@ -2,6 +2,8 @@
 #ifndef P2POPT_STATUS_H
 #define P2POPT_STATUS_H
 
+#include <stddef.h>
+
 #if defined(__GNUC__)
 #define P2P_API __attribute__((visibility("default")))
 #define P2P_PRINTF(fmt, args) __attribute__((format(printf, fmt, args)))
@@ -73,6 +75,15 @@ P2P_API p2p_status p2p_fail(p2p_status status, const char *format, ...) P2P_PRIN
         if (p2p_tried_ != P2P_OK)                                                                                    \
             return p2p_tried_;                                                                                       \
     } while (0)
+
+/** Log levels, from the most to the least severe. */
+enum { P2P_LOG_ERROR, P2P_LOG_WARNING, P2P_LOG_NOTICE, P2P_LOG_DEBUG };
+
+/**
+ * Callback that receives log messages. It runs on the thread of node `rank`. `level` is one of P2P_LOG_*, and `line`
+ * is a single line without a newline, valid only during the call.
+ */
+typedef void p2p_log_fn(void *user, int level, size_t rank, const char *line);
 
 #ifdef __cplusplus
 }

@@ -93,6 +93,43 @@ enum { P2P_NAME_MAX = 64 };
  */
 P2P_API p2p_status p2p_swarm_topology(p2p_swarm *self, const p2p_topology **out);
 
+/* ---- keys */
+
+/** A node's CURVE key pair, as NUL-terminated Z85 strings. This struct never changes. */
+typedef struct {
+    char public_key[41];
+    char secret_key[41];
+} p2p_identity;
+
+/**
+ * Read a key pair from a secret key file. The file is a CZMQ certificate in ZPL format, such as the
+ * node-0.cert_secret that p2popt-init(1) writes. Error messages never contain the secret key.
+ *
+ * @return P2P_OK; P2P_EIO if the file cannot be read; P2P_EPARSE if it is malformed; P2P_EREFUSED if its group or
+ *     other users have read or write permission.
+ */
+P2P_API p2p_status p2p_identity_read(p2p_identity *out, const char *path);
+/** Generate a random key pair. Returns P2P_EIO if ZeroMQ cannot generate one. */
+P2P_API p2p_status p2p_identity_new(p2p_identity *out);
+/**
+ * Append a node and its public keys to a swarm configuration. Unlike p2p_swarm_add, this also records the public
+ * signing key that is derived from `identity`. If `identity` is NULL, the node has no keys.
+ */
+P2P_API p2p_status p2p_swarm_add_identity(p2p_swarm *swarm, const char *endpoint, const p2p_identity *identity);
+/** Erase a key pair from memory. */
+P2P_API void p2p_identity_clear(p2p_identity *self);
+
+/**
+ * A peer record: the name, address and public keys of a node. It tells others how to reach and
+ * recognise the node, and contains no secrets. All members are NUL-terminated. This struct never changes.
+ */
+typedef struct {
+    char name[P2P_NAME_MAX]; /* "" if the node has no name */
+    char endpoint[256];      /* as for p2p_swarm_add, but never ipc:// */
+    char public_key[41];     /* public CURVE key for encrypted connections, in Z85 */
+    char signing_key[41];    /* public key that verifies the node's signatures, in Z85 */
+} p2p_peer;
+
 #ifdef __cplusplus
 }
 #endif

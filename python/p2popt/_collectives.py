@@ -1,4 +1,4 @@
-"""Collective operations and dual vectors for custom methods; see p2popt/method.h."""
+"""Collective operations and dual vectors for custom methods; see p2popt/unstable/method.h."""
 
 from typing import Any, ClassVar, NamedTuple
 
@@ -9,7 +9,7 @@ from ._library import array_of, ffi, lib, sized, vector
 from ._member import vector_of
 from ._rounds import Context, Exchange
 
-_MEMORIES = {None: lib.P2P_FORGET, "error": lib.P2P_ERROR, "reference": lib.P2P_REFERENCE}
+_MEMORIES = {None: lib.P2P_MEMORY_NONE, "error": lib.P2P_MEMORY_ERROR_FEEDBACK, "reference": lib.P2P_MEMORY_REFERENCE}
 
 
 class Message(NamedTuple):
@@ -107,9 +107,9 @@ class Collective(EngineObject):
         spec, handle = ffi.new("char[]", (self._compressor or "").encode()), ffi.new("p2p_collective **")
         config = sized("p2p_collective_config", name=name, route=self._ROUTE, compressor=spec, dim=self._dim or 0)
         config.memory, config.rate, config.gain = _MEMORIES[self._memory], self._rate, 1
-        config.flags = 0 if self._ROUTE == lib.P2P_BROADCAST else lib.P2P_BY_RULE
-        config.flags |= lib.P2P_OPTIONAL if self._optional else 0
-        node._check(lib.p2p_open(node._engine(), handle, config))
+        config.flags = 0 if self._ROUTE == lib.P2P_ROUTE_BROADCAST else lib.P2P_COLLECTIVE_AGGREGATED
+        config.flags |= lib.P2P_COLLECTIVE_OPTIONAL if self._optional else 0
+        node._check(lib.p2p_collective_open(node._engine(), handle, config))
         self._node, self._handle, self._shape = node, handle[0], (self._dim or node.dim,)
 
     def send(self, v: ArrayLike | None) -> Exchange:
@@ -119,7 +119,7 @@ class Collective(EngineObject):
         Raises ValueError unless v has the shape (dim,), and TypeError unless it is real.
         """
         self._engine()
-        if v is None and self._optional or self._ROUTE == lib.P2P_BROADCAST and not self._node.root:
+        if v is None and self._optional or self._ROUTE == lib.P2P_ROUTE_BROADCAST and not self._node.root:
             return self._node._request(Exchange([(self, None)]))
         return self._node._request(Exchange([(self, vector_of("the vector", v, self._shape, self._node.dtype))]))
 
@@ -142,7 +142,7 @@ class Collective(EngineObject):
 
     def sent(self) -> np.ndarray:
         """Return the message of this node, as its receivers decode it."""
-        return self._result(lib.p2p_sent)
+        return self._result(lib.p2p_collective_own_message)
 
 
 class _Readable(Collective):
@@ -150,7 +150,7 @@ class _Readable(Collective):
         """Return the received messages and this node's own, in rank order. They bypass the aggregator."""
         m, heard, found = self._engine(), ffi.new("p2p_heard *"), []
         self._check_arrival()
-        while lib.p2p_hear_one(m, self._handle, len(found), heard):
+        while lib.p2p_collective_message(m, self._handle, len(found), heard):
             found.append(Message(heard.node, heard.weight, array_of(heard.v).copy() if heard.v.data else None))
         return found
 
@@ -162,31 +162,31 @@ class Gossip(_Readable):
     `laplacian` also work without a preceding `send`.
     """
 
-    _ROUTE = lib.P2P_GOSSIP
+    _ROUTE = lib.P2P_ROUTE_GOSSIP
 
     def mix(self) -> np.ndarray:
         """Return sum_j w_ij v_j, including j = i. This node's vector stands in for that of a failed neighbour."""
-        return self._result(lib.p2p_receive, needs_messages=self._memory != "reference")
+        return self._result(lib.p2p_collective_receive, needs_messages=self._memory != "reference")
 
     def laplacian(self, add_to: Duals | None = None, factor: float = 1) -> np.ndarray:
         """Return s = sum_j w_ij (v_i - v_j), and add factor * s to `add_to` if it is given."""
         if add_to is not None and not (isinstance(add_to, Duals) and add_to._engine()):
             raise TypeError(f"add_to has the type {type(add_to).__name__}: expected Duals")
         duals = ffi.NULL if add_to is None else add_to._handle
-        return self._result(lib.p2p_laplacian, factor, duals, needs_messages=self._memory != "reference")
+        return self._result(lib.p2p_collective_laplacian, factor, duals, needs_messages=self._memory != "reference")
 
 
 class Gather(_Readable):
     """All nodes send to the root (parameter server) of a star or complete graph. Arguments: see `Collective`."""
 
-    _ROUTE = lib.P2P_GATHER
+    _ROUTE = lib.P2P_ROUTE_GATHER
 
     def _is_late(self) -> bool:
         return self._node._is_robust and self._memory == "reference" and self._rate == 1
 
     def mean(self) -> np.ndarray | None:
         """Return the mean or robust aggregate of the vectors, or None if this node is not a root."""
-        result = self._result(lib.p2p_receive, needs_messages=self._memory != "reference")
+        result = self._result(lib.p2p_collective_receive, needs_messages=self._memory != "reference")
         return result if self._node.root else None
 
 
@@ -196,21 +196,21 @@ class Broadcast(Collective):
     The arguments are as for `Collective`, but the default compressor is "identity".
     """
 
-    _ROUTE = lib.P2P_BROADCAST
+    _ROUTE = lib.P2P_ROUTE_BROADCAST
 
     def __init__(self, memory: str | None = None, *, compressor: str | None = "identity", **arguments: Any) -> None:
         super().__init__(memory, compressor=compressor, **arguments)
 
     def value(self) -> np.ndarray:
         """Return the vector of the root. The root must use this result too, because it may be compressed."""
-        return self._result(lib.p2p_receive)
+        return self._result(lib.p2p_collective_receive)
 
 
 class AllReduce(Collective):
     """A gather without reference vectors, then an uncompressed broadcast of the mean. Arguments: see `Collective`."""
 
-    _ROUTE = lib.P2P_ALL_REDUCE
+    _ROUTE = lib.P2P_ROUTE_ALL_REDUCE
 
     def mean(self) -> np.ndarray:
         """Return the mean of the vectors, or the result of a robust aggregator."""
-        return self._result(lib.p2p_receive)
+        return self._result(lib.p2p_collective_receive)

@@ -97,7 +97,7 @@ def gathered(handle: Any, gather: Gather, rank: int, nodes: int, **names: str | 
         return lib.P2P_OK
 
     def call(launch: Any) -> None:
-        status = lib.p2p_swarm_gather(handle, rank, nodes, callback, launch)
+        status = lib.p2p_swarm_bootstrap_allgather(handle, rank, nodes, callback, launch)
         if errors:
             raise errors[0]
         check(status)
@@ -113,7 +113,7 @@ def launched(handle: Any, interface: str | None) -> tuple[int, Seat]:
     if text(found.name) != "torchrun":
 
         def call(launch: Any) -> None:
-            check(lib.p2p_swarm_launched(handle, launch))
+            check(lib.p2p_swarm_bootstrap(handle, launch))
 
         return interruptible(lambda: _start(handle, call, interface=interface))
     seconds = float(text(lib.p2p_swarm_get(handle, b"connect-timeout")))

@@ -7,7 +7,7 @@ from typing import Any
 import _p2popt_cffi
 import numpy as np
 
-SONAME = "libp2popt.so.6"
+SONAME = "libp2popt.so.7"
 NATIVE = Path(__file__).parent / "_native"  # exists only in the pip package
 ffi = _p2popt_cffi.ffi
 

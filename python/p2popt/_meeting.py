@@ -66,14 +66,14 @@ def _settings(offer: Any) -> dict[str, str]:
 
 
 class Meeting:
-    """A p2p_meeting with a new or borrowed key pair. User callbacks run on the thread that calls `invite` or
+    """A p2p_invitation_config with a new or borrowed key pair. User callbacks run on the thread that calls `invite` or
     `join`."""
 
     def __init__(self, identity: Any = None, **names: str | None) -> None:
         self._identity = identity or ffi.new("p2p_identity *")
         if not identity:
             check(lib.p2p_identity_new(self._identity))
-        self._config = sized("p2p_meeting", identity=self._identity)
+        self._config = sized("p2p_invitation_config", identity=self._identity)
         self._kept: list[Any] = []
         self._calls: queue.SimpleQueue[Callable[[], Any] | None] = queue.SimpleQueue()
         self._answers: list[bool] = []

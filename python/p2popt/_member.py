@@ -146,7 +146,7 @@ class Registration:
         rows = _option_rows(cls)
         table = [{key: self._member_of(value) for key, value in row.items()} for row in rows.values()]
         options = ffi.new("p2p_option[]", table + [{}] * (OPTIONS_MAX + 1 - len(table)))
-        entry, param = ffi.new("p2p_entry *", {**self.entry, "options": options}), self.entry["param_size"]
+        entry, param = ffi.new("p2p_component_info *", {**self.entry, "options": options}), self.entry["param_size"]
         if lib.p2p_options_parse(cls.family.encode(), entry, b"", ffi.new("char[]", param)):
             raise InvalidArgument(text(lib.p2p_last_error()))
         ffi.memmove(self.entry["options"], options, ffi.sizeof(options))

@@ -90,11 +90,11 @@ class InProcessCall:
         if set is not None:
             borrowed["set"] = ffi.new("char[]", set.encode())
         if self._objectives[0].has_value:
-            borrowed["value"] = self._wrap("p2p_value_fn", self._value, lib.P2P_EUSER)
+            borrowed["objective"] = self._wrap("p2p_objective_fn", self._value, lib.P2P_EUSER)
         if self._observer.is_active:
             borrowed["on_progress"] = self._wrap("p2p_progress_fn", self._on_progress, True)
-        config = sized("p2p_solve_config", dim=x.size, game=game, layer_count=len(rows), **borrowed)
-        config.cancel, config.details, config.convexity = self._cancel, details, convexity
+        config = sized("p2p_solve_config", dim=x.size, kind=game, layer_count=len(rows), **borrowed)
+        config.cancel, config.details, config.strong_convexity = self._cancel, details, convexity
         status = lib.p2p_solve_in_process(config, len(self._objectives), pointer("double", x), verdict)
         if self._error is not None:
             raise self._error

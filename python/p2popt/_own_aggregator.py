@@ -71,8 +71,13 @@ def _add(registration: Registration) -> None:
             raise RuntimeError("two identical calls to combine gave different results: draw only from inputs.random")
         array_of(z)[:] = result
 
-    least_f = math.ceil(1 / registration.properties["breakdown"] - 1e-9)
-    table = sized("p2p_aggregator_vt", entry=registration.entry, least_f=least_f, least=1)
-    table.breakdown = registration.string(f"1/{least_f}")
+    vectors_per_attacker = math.ceil(1 / registration.properties["breakdown"] - 1e-9)
+    table = sized(
+        "p2p_aggregator_definition",
+        entry=registration.entry,
+        vectors_per_attacker=vectors_per_attacker,
+        extra_vectors=1,
+    )
+    table.breakdown = registration.string(f"1/{vectors_per_attacker}")
     table.apply = registration.callback("void(void *, p2p_aggregator_input *, p2p_vec)", apply)
     check(lib.p2p_aggregator_register(table))

@@ -69,8 +69,8 @@ class _Codec:
                 "two identical calls to the compressor gave different results: draw only from `random`"
             )
         if "shared" in vars(random):
-            return lib.P2P_RANDOM | lib.P2P_CORRELATED
-        return lib.P2P_RANDOM if random._position.next else 0
+            return lib.P2P_COMPRESSOR_RANDOM | lib.P2P_COMPRESSOR_CORRELATED
+        return lib.P2P_COMPRESSOR_RANDOM if random._position.next else 0
 
     def encode(self, x: np.ndarray, random: Random) -> bytes:
         message = self._compressor.encode(x.copy(), random)
@@ -127,8 +127,8 @@ def _add(registration: Registration) -> None:
             return fail(lib.P2P_EPROTO, f"{type(error).__name__}: {error}")
         return lib.P2P_OK
 
-    callback, table = registration.callback, sized("p2p_compressor_vt", entry=registration.entry)
-    table.open = callback("p2p_status(void *, p2p_shape *, size_t *, p2p_compressor_constants *)", open_codec)
+    callback, table = registration.callback, sized("p2p_compressor_definition", entry=registration.entry)
+    table.open = callback("p2p_status(void *, p2p_vector_shape *, size_t *, p2p_compressor_constants *)", open_codec)
     table.encode = callback("p2p_status(p2p_compressor_call *, p2p_view, uint8_t *, size_t *)", encode)
     table.decode = callback("p2p_status(p2p_compressor_call *, uint8_t *, size_t, p2p_vec)", decode)
     check(lib.p2p_compressor_register(table))

@@ -20,9 +20,8 @@ from ._member import Member, Registration, vector_of
 from ._rounds import NOTHING, Context, Exchange, Gradient, Round
 from .errors import InvalidArgument, check, keep
 
-_TRAITS = {
-    name: getattr(lib, f"P2P_METHOD_{name.upper()}") for name in ("exact", "games", "prox", "push", "robust", "root")
-}
+_TRAITS = {name: getattr(lib, f"P2P_METHOD_{name.upper()}") for name in ("exact", "prox", "push", "robust", "root")}
+_TRAITS["games"] = lib.P2P_METHOD_VI
 
 
 @dataclasses.dataclass(frozen=True)
@@ -112,7 +111,7 @@ class _Instance:
         self._place, self._node = registration.place, Context(m)
         self._method = registration.instance(param, m.x.dim)
         self._has_step, self._fixed = "step" in vars(self._method), set(vars(self._method))
-        self._states = {"x": _State(np.ndarray, (m.x.dim,), lib.P2P_OWN, array_of(m.x))}
+        self._states = {"x": _State(np.ndarray, (m.x.dim,), lib.P2P_STATE_LOCAL, array_of(m.x))}
         self._names: list[Any] = []
         self._is_starting, self._round, self._error = True, None, None
         vars(self._method)["__instance__"] = self
@@ -126,7 +125,9 @@ class _Instance:
                 value._open(self._node, self._name(key))
                 self._fixed.add(key)
                 return value
-            value, keeping = (value.value, lib.P2P_COMMON) if isinstance(value, Common) else (value, lib.P2P_OWN)
+            value, keeping = (
+                (value.value, lib.P2P_STATE_REPLICATED) if isinstance(value, Common) else (value, lib.P2P_STATE_LOCAL)
+            )
             self._states[key] = _declare(key, value, keeping)
         if key not in self._states:
             raise AttributeError(
@@ -145,11 +146,11 @@ class _Instance:
     def _allocate(self, m: Any, key: str, state: _State) -> _State:
         if state.kind is np.ndarray:
             memory = ffi.new("p2p_vec *")
-            check(lib.p2p_vector(m, self._name(key), state.keeping, math.prod(state.shape), memory))
+            check(lib.p2p_state_vector(m, self._name(key), state.keeping, math.prod(state.shape), memory))
             state.memory = array_of(memory).reshape(state.shape)
         else:
             state.memory = np.zeros(())
-            check(lib.p2p_number(m, self._name(key), state.keeping, ffi.from_buffer("double[]", state.memory)))
+            check(lib.p2p_state_scalar(m, self._name(key), state.keeping, ffi.from_buffer("double[]", state.memory)))
         return state
 
     def _load(self, m: Any) -> None:
@@ -168,7 +169,7 @@ class _Instance:
 
     def start(self, m: Any) -> None:
         if self._has_step:
-            check(lib.p2p_auto_step(m, 1, math.inf))
+            check(lib.p2p_method_auto_step(m, 1, math.inf))
         self._load(m)
         self._node._m = m
         try:
@@ -180,7 +181,7 @@ class _Instance:
         for key, state in self._states.items():
             if state.memory is None:
                 self._allocate(m, key, state)
-        self._draws = self._allocate(m, "next minibatch", _State(int, (), lib.P2P_OWN))
+        self._draws = self._allocate(m, "next minibatch", _State(int, (), lib.P2P_STATE_LOCAL))
         self._store()
 
     def end(self) -> None:
@@ -233,7 +234,7 @@ class _Instance:
         except BaseException as error:
             return self._failure(error)
         for collective, v in self._round.request.vectors if isinstance(self._round.request, Exchange) else ():
-            if status := lib.p2p_send(m, collective._handle, NOTHING if v is None else vector(v)):
+            if status := lib.p2p_collective_send(m, collective._handle, NOTHING if v is None else vector(v)):
                 return status
         return lib.P2P_OK
 
@@ -247,7 +248,7 @@ class _Instance:
                     self._resume(m)
             except BaseException as error:
                 return self._failure(error)
-        lib.p2p_repeat(m, getattr(m, "pass") + (1 if self._round.is_complete else 2))
+        lib.p2p_method_set_passes(m, getattr(m, "pass") + (1 if self._round.is_complete else 2))
         return lib.P2P_OK
 
 
@@ -263,9 +264,9 @@ def _add(registration: Registration) -> None:
         if key in instances:
             instances.pop(key).end()
 
-    callback, function = registration.callback, "p2p_status(void *, p2p_context *)"
+    callback, function = registration.callback, "p2p_status(void *, p2p_method_context *)"
     stage = registration.stage = ffi.new("p2p_stage *")
-    stage.send_point = callback("p2p_view(void *, p2p_context *)", lambda key, m: instances[key].point(m))
+    stage.send_point = callback("p2p_view(void *, p2p_method_context *)", lambda key, m: instances[key].point(m))
     stage.send = callback(function, lambda key, m: instances[key].send(m))
     stage.receive = callback(function, lambda key, m: instances[key].receive(m))
     table = sized("p2p_method", entry=registration.entry, instance_size=registration.entry["param_size"])

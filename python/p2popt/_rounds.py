@@ -52,14 +52,14 @@ class Context:
 
     def __init__(self, m: Any) -> None:
         at, constants = m.setting, ffi.new("p2p_compressor_constants **")
-        check(lib.p2p_constants(m, ffi.NULL, 0, constants, ffi.NULL))
+        check(lib.p2p_method_compressor_constants(m, ffi.NULL, 0, constants, ffi.NULL))
         self.rank, self.nodes, self.root = at.rank, at.nodes, bool(m.root)
         self.dim, self.dtype = at.dim, array_of(m.x).dtype
         self.L, self.mu, self.gap = at.smoothness, at.convexity, at.gap
         self.omega, self.delta = constants[0].omega, constants[0].delta
         self.round, self._random, self._seed = 0, None, at.seed
         self._is_robust = bool(at.robust)
-        self._m = None  # the p2p_context, while a function of the method runs
+        self._m = None  # the p2p_method_context, while a function of the method runs
         self._status = lib.P2P_OK  # of the last call of the library
         self._draws = 0  # number of the next minibatch
         self._unawaited: list[_Request] = []
@@ -106,7 +106,7 @@ class Context:
         The method must have the trait "prox".
         """
         result = vector_of("x", x, (self.dim,), self.dtype)
-        self._check(lib.p2p_prox(self._engine(), step, vector(result, True)))
+        self._check(lib.p2p_method_prox(self._engine(), step, vector(result, True)))
         return result
 
     def _request(self, request: Any) -> Any:

@@ -39,8 +39,10 @@ class SwarmRun:
         self._monitor = new("p2p_monitor", lib.p2p_monitor_new, watch)
         attack = ffi.new("char[]", byzantine.encode()) if byzantine else ffi.NULL
         config = sized("p2p_node_config", swarm=self._swarm.handle, on_report=on_report, on_log=self.ON_LOG)
-        table, details = sized("p2p_table_config", start=start), ffi.new("p2p_node_details *", {"byzantine": attack})
-        config.table, config.details = table, details
+        table, details = sized("p2p_data_config", initial_model=start), ffi.new(
+            "p2p_node_details *", {"byzantine": attack}
+        )
+        config.data, config.details = table, details
         status = lib.p2p_swarm_run(config, transport.encode(), ffi.NULL, problem_of, self._stop)
         if self._error is not None:
             raise self._error
@@ -79,7 +81,9 @@ class SwarmRun:
     def _problem_of(self, _user: Any, rank: int, out: Any) -> int:
         swarm, shard = self._swarm, lib.p2p_objective_shard(self._objective, rank)
         dtype = lib.P2P_F32 if swarm["dtype"] == "f32" else lib.P2P_F64
-        return lib.p2p_problem_new(out, swarm["problem"].encode(), shard, dtype, rank, len(swarm), int(swarm["seed"]))
+        return lib.p2p_problem_new_builtin(
+            out, swarm["problem"].encode(), shard, dtype, rank, len(swarm), int(swarm["seed"])
+        )
 
     def _report(self, _user: Any, report: Any) -> None:
         if report.end == lib.P2P_END_FAILED and (error := kept()):

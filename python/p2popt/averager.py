@@ -97,7 +97,7 @@ class Averager:
         config.latency = _units.parse(_units.TIME, "latency", latency)
         config.bandwidth = _units.parse(_units.RATE, "bandwidth", bandwidth)
         self.swarm, self._rank = swarm, swarm.rank
-        self._task, self._event = lib.P2P_TASK_SETTLE, ffi.new("p2p_averager_event *")
+        self._task, self._event = lib.P2P_TASK_SYNC, ffi.new("p2p_averager_event *")
         self._given: Any = None  # the library borrows it
         self._has_computed = self._has_taken = False
         self._handle = ffi.new("p2p_averager **")
@@ -117,7 +117,7 @@ class Averager:
 
     def _begin(self, task: int, note: Note) -> None:
         """Start a task, unless the same task was interrupted and is still in progress."""
-        if not (lib.p2p_averager_look(self._averager).is_busy and task == self._task):
+        if not (lib.p2p_averager_get_progress(self._averager).is_busy and task == self._task):
             data = note() if callable(note) else note
             check(lib.p2p_averager_begin(self._averager, task, ffi.from_buffer(data), len(data)))
             self._task, self._event[0], self._has_taken = task, lib.P2P_AVERAGER_DONE, False
@@ -125,7 +125,7 @@ class Averager:
     def _wait(self) -> int:
         while True:
             status = call_node(lib.p2p_averager_wait, self._averager, _SLICE, self._event)
-            if status != lib.P2P_ETIMEDOUT or not lib.p2p_averager_look(self._averager).is_busy:
+            if status != lib.P2P_ETIMEDOUT or not lib.p2p_averager_get_progress(self._averager).is_busy:
                 check(status)
                 return self._event[0]
             self.swarm.host.wait()
@@ -137,7 +137,7 @@ class Averager:
     def _notes(self) -> dict[int, bytes]:
         length, notes = ffi.new("size_t *"), {}
         for rank in range(len(self.swarm)):
-            if note := lib.p2p_averager_note(self._averager, rank, length):
+            if note := lib.p2p_averager_metadata(self._averager, rank, length):
                 notes[rank] = ffi.buffer(note, length[0])[:]
         return notes
 
@@ -151,16 +151,16 @@ class Averager:
         while True:
             if self._event[0] == lib.P2P_AVERAGER_GIVE:
                 self._given = ffi.from_buffer(give(list(self._notes().values())))
-                check(lib.p2p_averager_give(self._averager, self._given, len(self._given)))
+                check(lib.p2p_averager_set_state(self._averager, self._given, len(self._given)))
             elif self._event[0] == lib.P2P_AVERAGER_TAKE:
                 length = ffi.new("size_t *")
-                state = lib.p2p_averager_state(self._averager, length)
+                state = lib.p2p_averager_get_state(self._averager, length)
                 take(memoryview(ffi.buffer(state, length[0])))
                 self._has_taken = True
             self._event[0] = lib.P2P_AVERAGER_DONE
             self._wait()
             self._given = None
-            if not lib.p2p_averager_look(self._averager).is_busy:
+            if not lib.p2p_averager_get_progress(self._averager).is_busy:
                 return
 
     def sync(self, give: Give, take: Take, note: Note = b"") -> bool:
@@ -183,8 +183,8 @@ class Averager:
             Timeout: a node did not connect, or all other nodes have failed.
             RunEnded: the run has ended, or the averager is closed.
         """
-        progress = lib.p2p_averager_look(self._averager)
-        self._begin(lib.P2P_TASK_SETTLE, b"" if progress.is_settled else note)
+        progress = lib.p2p_averager_get_progress(self._averager)
+        self._begin(lib.P2P_TASK_SYNC, b"" if progress.is_settled else note)
         self._hand_over(give, take)
         self._check_running()
         return self._has_taken
@@ -223,7 +223,7 @@ class Averager:
         self._check_running()
         if event == lib.P2P_AVERAGER_OUTDATED:
             return None
-        return self._outcome(bool(lib.p2p_averager_look(self._averager).is_last))
+        return self._outcome(bool(lib.p2p_averager_get_progress(self._averager).is_last))
 
     def get(self, index: int, out: np.ndarray) -> bool:
         """After `step`, write the mean gradient of layer `index` to `out`, a writable array as for `put`.
@@ -286,12 +286,12 @@ class Averager:
     @property
     def steps(self) -> int:
         """The number of steps that have been applied to the state."""
-        return lib.p2p_averager_look(self._averager).steps
+        return lib.p2p_averager_get_progress(self._averager).steps
 
     @property
     def hops(self) -> int:
         """1 if each node sends its gradient to all others, or 2 if each averages one slice and distributes it."""
-        return lib.p2p_averager_look(self._averager).hops
+        return lib.p2p_averager_get_progress(self._averager).hops
 
     @property
     def report(self) -> Report:

@@ -44,12 +44,12 @@ class Compressor:
         self, spec: str, dim: int, dtype: DTypeLike = np.float32, *, nodes: int = 1, seed: int = 1, scale: float = 1
     ) -> None:
         check_arguments(Compressor.__init__, locals())
-        shape = ffi.new("p2p_shape *", {"dim": dim, "type": type_of(dtype), "nodes": nodes})
+        shape = ffi.new("p2p_vector_shape *", {"dim": dim, "type": type_of(dtype), "nodes": nodes})
         self.handle = new("p2p_compressor", lib.p2p_compressor_new, spec.encode(), shape)
         constants = lib.p2p_compressor_constants_of(self.handle)
         self.spec, self.dim, self.dtype = text(lib.p2p_compressor_spec(self.handle)), dim, np.dtype(dtype)
         self.bound, self.omega, self.delta = lib.p2p_compressor_bound(self.handle), constants.omega, constants.delta
-        self._env = ffi.new("p2p_env *", {"seed": seed, "scale": scale})
+        self._env = ffi.new("p2p_message_context *", {"seed": seed, "scale": scale})
         self._buffer = ffi.from_buffer("uint8_t[]", np.empty(self.bound, np.uint8))
 
     def __repr__(self) -> str:

@@ -82,10 +82,10 @@ class CoupledProblem:
         self._solve, self._grad = solve, gradient
         self._dim, self._width = _count("dim", dim), _count("width", width) or _count("shared", shared)
         rows = [[_count("an index of a copy", index) for index in (entry, node, at)] for entry, node, at in copies]
-        self._members = {"dim": dim, "smoothness": smoothness, "shared": _count("shared", shared)}
-        self._members.update(share=pointer("double", np.array(share, float).ravel()), budgets=np.size(share))
+        self._members = {"dim": dim, "smoothness": smoothness, "shared_count": _count("shared", shared)}
+        self._members.update(budget_shares=pointer("double", np.array(share, float).ravel()), budgets=np.size(share))
         self._members.update(equalities=_count("equalities", equalities))
-        self._members.update(copies=ffi.new("p2p_copy[]", rows), copy_count=len(rows))
+        self._members.update(copies=ffi.new("p2p_consensus_constraint[]", rows), copy_count=len(rows))
         for name, member, bound in ("lower", "lo", lower), ("upper", "hi", upper):
             if bound is not None:
                 full = np.full(dim, bound) if np.ndim(bound) == 0 else self._checked(name, bound).copy()
@@ -114,11 +114,11 @@ class CoupledProblem:
             state = np.array(start.warm_start, float)
             members.update(warm_start=pointer("double", state), warm_start_count=state.size)
         run.borrowed.append(members)
-        table = sized("p2p_local_vt", **members)
+        table = sized("p2p_coupled_definition", **members)
         if self._solve is not None:
             table.solve = run.callback("p2p_status(void *, double *, double *, double *)", solve, lib.P2P_EUSER)
         if self._grad is not None:
-            table.grad = run.callback("p2p_status(void *, double *, double *)", gradient, lib.P2P_EUSER)
+            table.gradient = run.callback("p2p_status(void *, double *, double *)", gradient, lib.P2P_EUSER)
         return table
 
     def run(self, swarm: Swarm, start: CoupledResult | None = None) -> CoupledResult:
@@ -128,7 +128,7 @@ class CoupledProblem:
         `Node`.
         """
         run, node, event = _Run(), ffi.new("p2p_node **"), sized("p2p_event")
-        problem = new("p2p_problem", lib.p2p_problem_local, self._table(run, self._width, start), ffi.NULL)
+        problem = new("p2p_problem", lib.p2p_problem_new_coupled, self._table(run, self._width, start), ffi.NULL)
         with contextlib.ExitStack() as cleanup:
             cleanup.callback(lib.p2p_node_destroy, node)
             open_node(swarm, cleanup, node, problem=problem, on_report=run.on_report)
@@ -174,7 +174,7 @@ class _Run:
     def _report(self, _user: Any, r: Any) -> None:
         if r.end:
             verdict = verdict_of(r.verdict, (r.missing[k] for k in range(r.missing_count)))
-            figures = end_name(r.end), r.round, r.residual, r.checked, r.bits_sent, verdict
+            figures = end_name(r.end), r.round, r.optimality, r.included, r.bits_sent, verdict
             figures += array_of(r.prices).copy(), array_of(r.warm_start).copy()
             self._results[r.rank] = CoupledResult(array_of(r.x).copy(), *figures)
 
@@ -224,7 +224,7 @@ def solve_coupled(
     tables = [problem._table(run, width, start and start[rank]) for rank, problem in enumerate(problems)]
 
     def problem_of(_user: Any, rank: int, out: Any) -> int:
-        return lib.p2p_problem_local(out, tables[rank], ffi.NULL)
+        return lib.p2p_problem_new_coupled(out, tables[rank], ffi.NULL)
 
     def work() -> None:
         config = sized("p2p_node_config", swarm=swarm.handle, on_report=run.on_report, on_log=log_callback)

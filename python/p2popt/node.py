@@ -157,8 +157,8 @@ class Report:
     """A snapshot of a node's statistics. It is at most about one second old, and exact once the run has ended."""
 
     round: int  #: number of completed rounds
-    bytes_out: int  #: bytes sent to all neighbours, with framing and encryption
-    bytes_in: int  #: bytes received
+    bytes_sent: int  #: bytes sent to all neighbours, with framing and encryption
+    bytes_received: int  #: bytes received
     bits_sent: int  #: payload bits, counted once for all receivers
     seconds: float  #: seconds since the node started
     encode: float  #: seconds in compression
@@ -183,7 +183,7 @@ def report_of(node: Any, nodes: int) -> Report:
 
 
 class OptimiserArrays:
-    """The arrays that p2popt.torch shares with its node, which borrows them; see p2p_optimiser(3).
+    """The arrays that p2popt.torch shares with its node, which borrows them; see p2p_optimiser_buffers(3).
 
     Args:
         dual: a zero-initialised array like x, which the application adds to each gradient.
@@ -196,13 +196,13 @@ class OptimiserArrays:
             raise TypeError(f"rates of type {rates.dtype}: expected float64")
         self.dual, self.rates, self.squares = dual, rates, squares
         self._flag = ffi.new("int *")
-        self._struct = sized("p2p_optimiser", dual=vector(dual, True), uses_squares=self._flag)
-        self._struct.rates = ffi.from_buffer("double[]", rates, require_writable=True)
+        self._struct = sized("p2p_optimiser_buffers", dual=vector(dual, True), uses_second_moments=self._flag)
+        self._struct.learning_rates = ffi.from_buffer("double[]", rates, require_writable=True)
         if squares is not None:
-            self._struct.squares = vector(squares, True)
+            self._struct.second_moments = vector(squares, True)
 
     @property
-    def uses_squares(self) -> bool:
+    def uses_second_moments(self) -> bool:
         """Whether the next round reads and updates `squares`."""
         return bool(self._flag[0])
 
@@ -272,8 +272,8 @@ class Node:
             raise InvalidArgument(f"kind is {kind!r}: expected {_KINDS[0]!r} or {_KINDS[1]!r}")
         rows = _layer_table(layers or {}, formats or {})
         table = ffi.new("p2p_layer[]", rows)
-        own = sized("p2p_own_loop", x=vector(x, True), layers=table, layer_count=len(rows), common_kept=1)
-        own.smoothness, own.convexity, own.game = smoothness, strong_convexity, _KINDS.index(kind)
+        own = sized("p2p_loop_config", x=vector(x, True), layers=table, layer_count=len(rows), common_app_state=1)
+        own.smoothness, own.strong_convexity, own.kind = smoothness, strong_convexity, _KINDS.index(kind)
         spec = ffi.NULL if set is None else ffi.new("char[]", set.encode())
         bounds = _bounds("lower", lower, x), _bounds("upper", upper, x)
         own.set, own.lower, own.upper = spec, *bounds
@@ -294,7 +294,7 @@ class Node:
         saving = self._resume_from(state) if state else {}
         if state_folder is not None:
             saving["state_folder"] = ffi.new("char[]", os.fsencode(state_folder))
-        open_node(self.swarm, self, self._handle, own=own, background=1, **saving)
+        open_node(self.swarm, self, self._handle, loop=own, background=1, **saving)
         swarm.set_user(self, True)
         self.app_state = app_state
 
@@ -347,7 +347,7 @@ class Node:
 
     def layer(self, index: int) -> None:
         """Mark layer `index` of the gradient as final, so that the node can send it early if `chunk_size` is set."""
-        check(lib.p2p_node_layer(self._node, index))
+        check(lib.p2p_node_submit_layer(self._node, index))
 
     def local_step(self, size: float = 1) -> bool:
         """Report a local step that you have applied to x. Requires g=None and the setting `round_duration`.
@@ -375,7 +375,7 @@ class Node:
 
     def _read(self, x: np.ndarray) -> bool:
         """Copy the iterate. Return False if no round is complete since the first call."""
-        status = lib.p2p_node_read(self._node, vector(x, True), ffi.NULL)
+        status = lib.p2p_node_copy_iterate(self._node, vector(x, True), ffi.NULL)
         if status != lib.P2P_ETIMEDOUT:
             check(status)
         return status == lib.P2P_OK
@@ -436,18 +436,18 @@ class Node:
         The first `next` replaces them with those of the swarm's model. Data that you assign go to nodes that join
         later.
         """
-        data = ffi.new("char[]", lib.p2p_node_kept(self._node, ffi.NULL, 0))
-        lib.p2p_node_kept(self._node, data, len(data))
+        data = ffi.new("char[]", lib.p2p_node_get_app_state(self._node, ffi.NULL, 0))
+        lib.p2p_node_get_app_state(self._node, data, len(data))
         return ffi.buffer(data)[:]
 
     @app_state.setter
     def app_state(self, data: bytes) -> None:
-        check(lib.p2p_node_keep(self._node, data, len(data)))
+        check(lib.p2p_node_set_app_state(self._node, data, len(data)))
 
     def state(self) -> bytes:
         """Return a checkpoint for the constructor's `state`. Raises NotSupported in round 0 and in mid-round."""
         with tempfile.TemporaryDirectory(prefix="p2popt") as folder:
-            check(lib.p2p_node_save(self._node, os.fsencode(Path(folder, "state"))))
+            check(lib.p2p_node_checkpoint(self._node, os.fsencode(Path(folder, "state"))))
             return Path(folder, "state").read_bytes()
 
     def serve(self) -> bool:
@@ -472,7 +472,7 @@ class Node:
 
         The run ends when all nodes have finished, and x is then the mean of their models.
         """
-        check(lib.p2p_node_finish(self._node))
+        check(lib.p2p_node_finish_training(self._node))
 
     def _offer_losses(self) -> None:
         """Allow the final check to request losses; see `_wants_loss`. Call this before the first `next`."""
@@ -512,14 +512,14 @@ class Node:
             try:
                 meeting.invite_into(self.swarm.handle, lifetime, approve, send)
             finally:
-                status = lib.p2p_node_admit(self._node, self.swarm.handle)
+                status = lib.p2p_node_update_members(self._node, self.swarm.handle)
         check(status)
 
     def remove(self, rank: int) -> None:
         """Remove a member from the running swarm and free its rank. Requirements and errors are as for `invite`."""
         with self.swarm.identity() as identity:
-            check(lib.p2p_swarm_empty_seat(self.swarm.handle, identity, rank))
-        check(lib.p2p_node_admit(self._node, self.swarm.handle))
+            check(lib.p2p_swarm_remove_member(self.swarm.handle, identity, rank))
+        check(lib.p2p_node_update_members(self._node, self.swarm.handle))
 
     def disconnect(self) -> None:
         """Leave the swarm without changing x. The others continue, and `report` and `state` remain available."""

@@ -34,7 +34,7 @@ def average(swarm, rank=None, steps=2, dtype=np.float32, **arguments):
             assert averager.step().missing == ()
             assert [averager.get(index, layer) for index, layer in enumerate(layers)] == [x.size > 0 for x in layers]
         averager.leave(refuse, refuse)
-        return layers, averager.hops, averager.report.bytes_out
+        return layers, averager.hops, averager.report.bytes_sent
 
 
 def assert_equal_bits(results):

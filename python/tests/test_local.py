@@ -116,8 +116,8 @@ def test_admm_refuses_a_common_vector():
         ({"copies": [(0, 1, 0)]}, "copy 0: node is 1: expected a neighbour of node 1"),
         ({"copies": [(0, 0, 0)] * 2}, "entry 0 has two copies of node 0"),
         ({"smoothness": 0}, "smoothness is 0"),
-        ({"lower": 1, "upper": 0}, "entry 0: lo is 1 and hi is 0"),
-        ({"solve": min}, "solve and grad: expected exactly one"),
+        ({"lower": 1, "upper": 0}, "entry 0: lower is 1 and upper is 0"),
+        ({"solve": min}, "solve and gradient: expected exactly one"),
     ],
 )
 def test_a_wrong_table_is_named(members, message):

@@ -194,7 +194,7 @@ def test_half_precision_takes_two_bytes(dtype):
             model[0].grad = torch.full_like(model[0], 1 + swarm.rank / 2)
             optimizer.step()
         optimizer.leave()
-        return model[0].dtype, set(flat(model)), optimizer.report.bytes_out // 40000
+        return model[0].dtype, set(flat(model)), optimizer.report.bytes_sent // 40000
 
     assert run(node, exact_swarm()) == [(dtype, {-1}, 2)] * 2
 

@@ -64,7 +64,7 @@ class Swarm:
                 self.simulation.sleep(5)
             sync = self.life(swarm, 24, seed=7 if rank in returning else 1)
             sync.leave()
-            return sync.report.bytes_out
+            return sync.report.bytes_sent
 
         return sum(self.simulation.run(node)) / MODEL
 

@@ -83,13 +83,13 @@ def in_c(terms, x0=(0, 0, 0), game=False, set=None, bounds=None, **settings):
         g[0 : x.size] = list(terms[rank][1](np.array(ffi.unpack(at, x.size))))
         return lib.P2P_OK
 
-    @ffi.callback("p2p_value_fn", error=lib.P2P_EUSER)
+    @ffi.callback("p2p_objective_fn", error=lib.P2P_EUSER)
     def value(_user, rank, at, f):
         f[0] = terms[rank][0](np.array(ffi.unpack(at, x.size)))
         return lib.P2P_OK
 
     words = " ".join(f"{key.replace('_', '-')}={word}" for key, word in settings.items())
-    members = dict(gradient=gradient, value=value if terms[0][0] else ffi.NULL, game=game)
+    members = dict(gradient=gradient, objective=value if terms[0][0] else ffi.NULL, kind=game)
     members.update(
         settings=ffi.new("char[]", words.encode()), set=ffi.new("char[]", set.encode()) if set else ffi.NULL
     )

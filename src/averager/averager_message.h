@@ -15,7 +15,7 @@
 
 #include "core/base/cursor.h"
 
-#include <p2popt/averager.h>
+#include <p2popt/unstable/averager.h>
 
 enum { P2PI_MESSAGE_HEAD_MAX = 33 }; /* bytes, without a note */
 

@@ -6,7 +6,7 @@
 #include <p2popt/internal/comparison.h>
 #include <p2popt/internal/listing.h>
 
-static const p2p_entry *
+static const p2p_component_info *
 method_at(size_t index)
 {
     return p2p_family_entry(P2P_FAMILY_METHOD, index);
@@ -25,7 +25,7 @@ has_name(const char *names, const char *name, size_t length)
 }
 
 static const p2p_option *
-step_option(const p2p_entry *entry)
+step_option(const p2p_component_info *entry)
 {
     for (const p2p_option *o = entry->options; o != NULL && o->key != NULL; o++)
         if (has_name(o->key, "step", strlen("step")))

@@ -12,7 +12,7 @@ reason=$(abi compare "$recorded" "$recorded")
 check "the headers only add to the record" abi compare "$SRCDIR/include" "$recorded"
 
 exports_all() {
-    nm -D --defined-only "$library" | sed -n 's/.* \(p2p_[^@]*\)@@P2POPT_6$/\1/p' >exported &&
+    nm -D --defined-only "$library" | sed -n 's/.* \(p2p_[^@]*\)@@P2POPT_7$/\1/p' >exported &&
         sed -n 's/^P2P_API [^(]*\(p2p_[a-z0-9_]*\)(.*/\1/p' "$recorded"/p2popt/*.h >functions && said functions p2p_solve &&
         ! grep -vxFf exported functions
 }
@@ -27,12 +27,6 @@ old_program_runs() {
             "report: 5 entries, 0 missing, converged" "node: 0 neighbours, converged"
 }
 check "a program and a plug-in with the recorded headers run" old_program_runs -I"$recorded"
-check "and with those of 0.6.0, whose structs are the smallest" old_program_runs -I"$recorded-0.6.0"
-check "and with those of 0.7.0" old_program_runs -I"$recorded-0.7.0" -I"$recorded-0.6.0"
-check "and with those of 0.8.0" old_program_runs -I"$recorded-0.8.0" -I"$recorded-0.7.0" -I"$recorded-0.6.0"
-check "and with those of 0.9.0" old_program_runs -I"$recorded-0.9.0" -I"$recorded-0.8.0" -I"$recorded-0.7.0" -I"$recorded-0.6.0"
-check "and with those of 0.10.0" old_program_runs -I"$recorded-0.10.0" -I"$recorded-0.9.0" -I"$recorded-0.8.0" \
-    -I"$recorded-0.7.0" -I"$recorded-0.6.0"
 
 # One line for each struct of the stable headers: its name, and whether it grows or never changes.
 kinds_of_structs() {
@@ -67,13 +61,12 @@ check "a member in the middle is refused" refuses verdict.h 's/double tolerance;
 cannot_be_recorded() { cp -R "$recorded" copy && chmod -R u+w copy && ! abi record include copy && diff -r "$recorded" copy; }
 check "and cannot be recorded" cannot_be_recorded
 check "a member in the padding is refused" refuses model.h 's/^} p2p_model_info;/int added;\n&/' "is within the recorded struct"
-check "a member of a value type is refused" refuses problem.h 's/^} p2p_layer;/double added;\n&/' "has no member \`size\`"
+check "a member of a value type is refused" refuses layer.h 's/^} p2p_layer;/double added;\n&/' "has no member \`size\`"
 check "a changed parameter is refused" refuses node.h \
-    's/p2p_node_layer(p2p_node \*self, size_t/p2p_node_layer(p2p_node *self, int/' p2p_node_layer
+    's/p2p_node_submit_layer(p2p_node \*self, size_t/p2p_node_submit_layer(p2p_node *self, int/' p2p_node_submit_layer
 check "a changed callback is refused" refuses solve.h 's/size_t rank, const double/int rank, const double/' p2p_gradient_fn
 check "a removed function is refused" refuses node.h '/p2p_node_fd/d' p2p_node_fd
-check "a changed flag is refused" refuses problem.h 's/P2P_LAYER_MAX = 2/P2P_LAYER_MAX = 64/' P2P_LAYER_MAX
-check "a changed macro is refused" refuses method.h 's/P2P_TAGS_MAX 4/P2P_TAGS_MAX 5/' P2P_TAGS_MAX
-check "a type that no prototype names is compared" refuses method.h \
-    's/double clip, clip_value/float clip; double clip_value/' p2p_method_options
+check "a changed flag is refused" refuses layer.h 's/P2P_LAYER_MAXIMISE = 2/P2P_LAYER_MAXIMISE = 64/' P2P_LAYER_MAXIMISE
+check "a changed macro is refused" refuses node.h 's/P2P_STILL_ABSENT UINT32_MAX/P2P_STILL_ABSENT 0/' P2P_STILL_ABSENT
+check "a type that no prototype names is compared" refuses plugin.h 's/unsigned abi;/long abi;/' p2p_plugin
 plan

@@ -72,7 +72,7 @@ drive_node(void)
     p2p_verdict *verdict = NEW(p2p_verdict);
     p2p_node *node;
 
-    config->table = NEW(p2p_table_config);
+    config->data = NEW(p2p_data_config);
     config->on_report = on_report;
     CHECK(p2p_swarm_new(&config->swarm));
     CHECK(p2p_swarm_set(config->swarm, "security", "none"));
@@ -93,7 +93,7 @@ main(int argc, char **argv)
 {
     CHECK(p2p_plugin_load(argv[argc - 1], NULL));
     solve_with("tolerance=1e-9");
-    solve_with("method=my-descent:step=0.5 compressor=my-doubles aggregator=my-mean topology=complete rounds=60 "
+    solve_with("method=dgd:step=0.5 compressor=my-doubles aggregator=my-mean topology=complete rounds=60 "
                "tolerance=0");
     drive_node();
     return 0;

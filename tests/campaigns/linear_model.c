@@ -80,19 +80,19 @@ gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
 static p2p_status
 problem_of(void *user, size_t rank, p2p_problem **out)
 {
-    const p2p_problem_vt table = { .size = sizeof table,
-                                   .layers = given.layers,
-                                   .layer_count = given.layer_count,
-                                   .grad = gradient,
-                                   .set = given.set,
-                                   .lower = given.lower,
-                                   .upper = given.upper };
+    const p2p_problem_definition table = { .size = sizeof table,
+                                           .layers = given.layers,
+                                           .layer_count = given.layer_count,
+                                           .gradient = gradient,
+                                           .set = given.set,
+                                           .lower = given.lower,
+                                           .upper = given.upper };
     double *shard = given.upper + given.dim;
 
     (void)user;
     for (size_t i = 0; i < rank; i++)
         shard += 1 + (size_t)shard[0];
-    return p2p_problem_callback(out, &table, shard, given.type);
+    return p2p_problem_new_custom(out, &table, shard, given.type);
 }
 
 static void
@@ -102,7 +102,7 @@ print_end(void *user, const p2p_report *r)
     if (r->end == P2P_END_NONE || r->end == P2P_END_FAILED)
         return;
     printf("%s,%u,%llu,%lu,%lu,%.17g", p2p_outcome_name(r->verdict->outcome), (unsigned)r->round,
-           (unsigned long long)r->bytes_out, given.gradients / given.nodes, given.outside, r->verdict->figure);
+           (unsigned long long)r->bytes_sent, given.gradients / given.nodes, given.outside, r->verdict->figure);
     for (size_t k = 0; k < given.dim; k++)
         printf(",%.17g", p2p_vec_get(r->x, k));
     putchar('\n');

@@ -74,15 +74,15 @@ operator_of(void *data, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
 static p2p_status
 problem_of(void *user, size_t rank, p2p_problem **out)
 {
-    const p2p_problem_vt table = { .size = sizeof table,
-                                   .layers = given.layers,
-                                   .layer_count = given.layer_count,
-                                   .flags = given.game ? P2P_PROBLEM_GAME : 0,
-                                   .grad = operator_of,
-                                   .set = given.set };
+    const p2p_problem_definition table = { .size = sizeof table,
+                                           .layers = given.layers,
+                                           .layer_count = given.layer_count,
+                                           .flags = given.game ? P2P_PROBLEM_GAME : 0,
+                                           .gradient = operator_of,
+                                           .set = given.set };
 
     (void)user;
-    return p2p_problem_callback(out, &table, given.data + rank * doubles_of_a_node(), P2P_F64);
+    return p2p_problem_new_custom(out, &table, given.data + rank * doubles_of_a_node(), P2P_F64);
 }
 
 static void
@@ -107,15 +107,15 @@ typedef struct {
 static p2p_status
 open_loop(loop *self, p2p_simulator *network, p2p_node_config config)
 {
-    const p2p_own_loop own = { .size = sizeof own,
-                               .x = { self->x, given.dim, P2P_F64 },
-                               .g = { self->g, given.dim, P2P_F64 },
-                               .layers = given.layers,
-                               .layer_count = given.layer_count,
-                               .game = given.game,
-                               .set = given.set };
+    const p2p_loop_config own = { .size = sizeof own,
+                                  .x = { self->x, given.dim, P2P_F64 },
+                                  .g = { self->g, given.dim, P2P_F64 },
+                                  .layers = given.layers,
+                                  .layer_count = given.layer_count,
+                                  .kind = given.game ? P2P_VARIATIONAL_INEQUALITY : P2P_MINIMISATION,
+                                  .set = given.set };
 
-    config.own = &own;
+    config.loop = &own;
     return p2p_simulator_node(network, &self->node, &config);
 }
 

@@ -19,7 +19,7 @@
 static const size_t dims[] = { 1, 31, 32, 33, 1000 };
 enum { DIMS = 5, MOST = 1000, CAP = 1 << 16, GUARD = 64 };
 
-static const p2p_env env = { .seed = 17, .node = 2, .round = 9, .slot = 1, .scale = 0.75 };
+static const p2p_message_context env = { .seed = 17, .node = 2, .round = 9, .slot = 1, .scale = 0.75 };
 
 /* Like ck_ok and ck_assert_msg, but Check does not record each success, which is too slow for millions of calls. */
 #define MUST_DO(call)                                                                                                \
@@ -97,7 +97,7 @@ typedef struct {
 static point
 open_point(size_t spec, size_t dim, p2p_dtype type)
 {
-    p2p_shape shape = { dim, type, 4 };
+    p2p_vector_shape shape = { dim, type, 4 };
     point p = { .c = NULL,
                 .x = { storage_x, dim, type },
                 .y = { storage_y, dim, type },
@@ -177,7 +177,7 @@ decode_both_ways(size_t spec, size_t dim, p2p_dtype type)
         ck_assert_mem_eq(other, buf, p.len);
         MUST_DO(p2p_compressor_decode(p.c, &env, buf, p.len, p.y));
         MUST(is_finite(p.y), "%s on %s", p.spec, kind_names[kind]);
-        if (kind == ZERO && (p.traits & (P2P_UNBIASED | P2P_CONTRACTIVE)))
+        if (kind == ZERO && (p.traits & (P2P_COMPRESSOR_UNBIASED | P2P_COMPRESSOR_CONTRACTIVE)))
             ck_assert(p2p_vec_norminf(p2p_view_of(p.y)) == 0);
     }
     p2p_compressor_destroy(&p.c);
@@ -252,17 +252,18 @@ START_TEST(other_nodes_and_rounds_draw_other_numbers)
     point p = open_point((size_t)_i, MOST, P2P_F64);
     enum { TRIES = 20 }; /* with few possible messages, two draws can coincide */
     /* All nodes draw the same linear map or directions, but other sparsifiers draw their indices per node. */
-    int shared = (p.traits & P2P_LINEAR) || ((p.traits & P2P_SHARED) && !(p.traits & P2P_SPARSE));
+    int shared = (p.traits & P2P_COMPRESSOR_LINEAR) ||
+                 ((p.traits & P2P_COMPRESSOR_SHARED) && !(p.traits & P2P_COMPRESSOR_SPARSE));
     size_t len;
 
     draw(GAUSS, MOST, P2P_F64, 5);
-    if ((p.traits & P2P_RANDOM) && !(p.traits & P2P_STATEFUL)) {
+    if ((p.traits & P2P_COMPRESSOR_RANDOM) && !(p.traits & P2P_COMPRESSOR_STATEFUL)) {
         MUST_DO(encode(&p));
         for (int i = 0; i < 3; i++) {
             int differs = 0;
 
             for (uint32_t by = 1; by <= TRIES && !differs; by++) {
-                p2p_env next = env;
+                p2p_message_context next = env;
 
                 next.round += i == 0 ? by : 0;
                 next.node += i == 1 ? by : 0;
@@ -390,7 +391,7 @@ END_TEST
 
 START_TEST(no_entries_are_refused)
 {
-    const p2p_shape shape = { 0, P2P_F64, 4 };
+    const p2p_vector_shape shape = { 0, P2P_F64, 4 };
     p2p_compressor *c;
 
     ck_fails(p2p_compressor_new(&c, compressor_spec_at((size_t)_i), &shape), P2P_EINVAL,
@@ -431,11 +432,11 @@ allowed_error(const point *p, double scale)
     const p2p_compressor_constants *k = p2p_compressor_constants_of(p->c);
     double norm = square(p2p_vec_norm2(p2p_view_of(p->x))), limit = INFINITY;
 
-    if (p->traits & P2P_UNBIASED)
+    if (p->traits & P2P_COMPRESSOR_UNBIASED)
         limit = fmin(limit, k->omega * norm);
-    if (p->traits & P2P_CONTRACTIVE)
+    if (p->traits & P2P_COMPRESSOR_CONTRACTIVE)
         limit = fmin(limit, (1 - k->delta) * norm);
-    if (p->traits & P2P_ABSOLUTE)
+    if (p->traits & P2P_COMPRESSOR_ABSOLUTE)
         limit = fmin(limit, k->error2 * square(scale));
     return limit * (1 + 1e-9) + 1e-13 * norm;
 }
@@ -445,16 +446,16 @@ static void
 measure_error(size_t spec, size_t dim, int kind)
 {
     point p = open_point(spec, dim, P2P_F64);
-    int random =
-        (p.traits & P2P_RANDOM) || ((p.traits & P2P_UNBIASED) && p2p_compressor_constants_of(p.c)->omega > 0);
+    int random = (p.traits & P2P_COMPRESSOR_RANDOM) ||
+                 ((p.traits & P2P_COMPRESSOR_UNBIASED) && p2p_compressor_constants_of(p.c)->omega > 0);
     int draws = random ? 2000 : 1;
     double mean = 0, squares = 0, capacity;
-    p2p_env each = env;
+    p2p_message_context each = env;
 
     draw(kind, dim, P2P_F64, 9);
-    if (p.traits & P2P_ABSOLUTE)
+    if (p.traits & P2P_COMPRESSOR_ABSOLUTE)
         each.scale = p2p_vec_norminf(p2p_view_of(p.x)) / p2p_compressor_constants_of(p.c)->range + 1e-300;
-    for (int i = 0; i < draws && !(p.traits & P2P_STATEFUL); i++) {
+    for (int i = 0; i < draws && !(p.traits & P2P_COMPRESSOR_STATEFUL); i++) {
         double e;
 
         each.round = (uint32_t)i;
@@ -493,7 +494,7 @@ measure_bias(size_t spec, int kind)
     double sum[DIM] = { 0 }, squares[DIM] = { 0 }, errors = 0, errors2 = 0;
     /* The relative rounding error of bfloat16 is up to 2^-8. */
     double rounding = strstr(p.spec, "vt=bf16") ? 0x1p-8 : 1e-9;
-    p2p_env each = env;
+    p2p_message_context each = env;
 
     draw(kind, DIM, P2P_F64, 10);
     for (int i = 0; i < DRAWS; i++) {
@@ -522,7 +523,7 @@ START_TEST(unbiased_compressors_are)
 {
     static const int kinds[] = { GAUSS, SPARSE, HEAVY, EQUAL };
     point p = open_point((size_t)_i, 8, P2P_F64);
-    int unbiased = (p.traits & P2P_UNBIASED) && !(p.traits & P2P_STATEFUL);
+    int unbiased = (p.traits & P2P_COMPRESSOR_UNBIASED) && !(p.traits & P2P_COMPRESSOR_STATEFUL);
 
     p2p_compressor_destroy(&p.c);
     for (size_t k = 0; k < 4 && unbiased; k++)
@@ -534,11 +535,11 @@ END_TEST
 START_TEST(linear_compressors_are)
 {
     point p = open_point((size_t)_i, 40, P2P_F64);
-    p2p_env another = env;
+    p2p_message_context another = env;
     size_t len;
 
     another.node = 3;
-    if (p.traits & P2P_LINEAR) {
+    if (p.traits & P2P_COMPRESSOR_LINEAR) {
         double first[40], sum[40];
         p2p_vec total = { sum, 40, P2P_F64 };
 

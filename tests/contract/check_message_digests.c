@@ -58,7 +58,7 @@ digest_of(const char *spec)
     uint64_t hash = UINT64_C(14695981039346656037);
 
     for (int type = P2P_F32; type <= P2P_F64; type++) {
-        const p2p_shape shape = { D, (p2p_dtype)type, NODES };
+        const p2p_vector_shape shape = { D, (p2p_dtype)type, NODES };
         p2p_vec x = { storage, D, (p2p_dtype)type };
         p2p_compressor *c;
         uint8_t *message;
@@ -69,7 +69,7 @@ digest_of(const char *spec)
         cap = p2p_compressor_bound(c);
         ck_assert((message = malloc(cap)) != NULL);
         for (uint32_t round = 0; round < ROUNDS; round++) {
-            const p2p_env env = { .seed = 7, .node = 2, .round = round, .slot = 1, .scale = 16 };
+            const p2p_message_context env = { .seed = 7, .node = 2, .round = round, .slot = 1, .scale = 16 };
 
             ck_ok(p2p_compressor_encode(c, p2p_view_of(x), &env, message, cap, &len));
             hash = add(hash, message, len);

@@ -4,6 +4,7 @@
 #include <math.h>
 #include <p2popt/extension.h>
 #include <p2popt/tables.h>
+#include <p2popt/unstable/method.h>
 
 /* Gossip with references. The build extracts this method from p2popt-custom-method(7). */
 extern const p2p_method my_method;
@@ -15,23 +16,23 @@ typedef struct {
 } outside;
 
 static p2p_view
-at_x(void *self, p2p_context *m)
+at_x(void *self, p2p_method_context *m)
 {
     (void)self;
     return p2p_view_of(m->x);
 }
 
 static p2p_status
-send_gradient(void *self, p2p_context *m)
+send_gradient(void *self, p2p_method_context *m)
 {
-    return p2p_send(m, ((outside *)self)->up, p2p_view_of(m->g));
+    return p2p_collective_send(m, ((outside *)self)->up, p2p_view_of(m->g));
 }
 
 /* z = x - step times the result of c */
 static p2p_status
-descend(p2p_context *m, p2p_collective *c, p2p_vec z)
+descend(p2p_method_context *m, p2p_collective *c, p2p_vec z)
 {
-    p2p_status st = p2p_receive(m, c, m->g);
+    p2p_status st = p2p_collective_receive(m, c, m->g);
 
     p2p_vec_combine(z, 1, p2p_view_of(m->x), -m->step, p2p_view_of(m->g));
     return st;
@@ -40,38 +41,38 @@ descend(p2p_context *m, p2p_collective *c, p2p_vec z)
 /* ---- a root, with compressed differences in both directions */
 
 static p2p_status
-root_start(void *instance, p2p_context *m)
+root_start(void *instance, p2p_method_context *m)
 {
     p2p_collective_config config = {
-        .name = "up", .route = P2P_GATHER, .memory = P2P_REFERENCE, .rate = 1, .gain = 1
+        .name = "up", .route = P2P_ROUTE_GATHER, .memory = P2P_MEMORY_REFERENCE, .rate = 1, .gain = 1
     };
     outside *self = instance;
 
-    ck_ok(p2p_open(m, &self->up, &config));
+    ck_ok(p2p_collective_open(m, &self->up, &config));
     config.name = "down";
-    config.route = P2P_BROADCAST;
-    ck_ok(p2p_open(m, &self->down, &config));
-    return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->v);
+    config.route = P2P_ROUTE_BROADCAST;
+    ck_ok(p2p_collective_open(m, &self->down, &config));
+    return p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 0, &self->v);
 }
 
 static p2p_status
-root_gather(void *instance, p2p_context *m)
+root_gather(void *instance, p2p_method_context *m)
 {
     outside *self = instance;
 
-    return p2p_receive(m, self->up, self->v);
+    return p2p_collective_receive(m, self->up, self->v);
 }
 
 static p2p_status
-root_broadcast(void *instance, p2p_context *m)
+root_broadcast(void *instance, p2p_method_context *m)
 {
     outside *self = instance;
 
-    return p2p_send(m, self->down, p2p_view_of(self->v));
+    return p2p_collective_send(m, self->down, p2p_view_of(self->v));
 }
 
 static p2p_status
-root_step(void *self, p2p_context *m)
+root_step(void *self, p2p_method_context *m)
 {
     return descend(m, ((outside *)self)->down, m->x);
 }
@@ -82,14 +83,15 @@ static const p2p_stage root_stages[] = { { at_x, send_gradient, NULL, root_gathe
 /* ---- gradient descent with an all-reduce */
 
 static p2p_status
-reduce_start(void *self, p2p_context *m)
+reduce_start(void *self, p2p_method_context *m)
 {
-    return p2p_open(m, &((outside *)self)->up,
-                    &(p2p_collective_config){ .route = P2P_ALL_REDUCE, .flags = P2P_SUMMED });
+    return p2p_collective_open(
+        m, &((outside *)self)->up,
+        &(p2p_collective_config){ .route = P2P_ROUTE_ALL_REDUCE, .flags = P2P_COLLECTIVE_SUMMED });
 }
 
 static p2p_status
-whole_step(void *self, p2p_context *m)
+whole_step(void *self, p2p_method_context *m)
 {
     return descend(m, ((outside *)self)->up, m->x);
 }
@@ -99,16 +101,16 @@ static const p2p_stage reduce_stages[] = { { at_x, send_gradient, NULL, whole_st
 /* ---- extragradient, for games */
 
 static p2p_status
-game_start(void *instance, p2p_context *m)
+game_start(void *instance, p2p_method_context *m)
 {
     outside *self = instance;
 
-    ck_ok(p2p_open(m, &self->up, &(p2p_collective_config){ .route = P2P_ALL_REDUCE }));
-    return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->v);
+    ck_ok(p2p_collective_open(m, &self->up, &(p2p_collective_config){ .route = P2P_ROUTE_ALL_REDUCE }));
+    return p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 0, &self->v);
 }
 
 static p2p_status
-half_step(void *instance, p2p_context *m)
+half_step(void *instance, p2p_method_context *m)
 {
     outside *self = instance;
 
@@ -116,7 +118,7 @@ half_step(void *instance, p2p_context *m)
 }
 
 static p2p_view
-at_half(void *self, p2p_context *m)
+at_half(void *self, p2p_method_context *m)
 {
     (void)m;
     return p2p_view_of(((outside *)self)->v);
@@ -134,7 +136,7 @@ static const p2p_option options[2] = { { "step", P2P_OPT_STEP, "0.5", "(0", NULL
     .stage_count = sizeof id##_stages / sizeof(p2p_stage)
 static const p2p_method methods[] = { { METHOD(root), .traits = P2P_METHOD_ROOT },
                                       { METHOD(reduce), .traits = P2P_METHOD_ROOT },
-                                      { METHOD(game), .traits = P2P_METHOD_GAMES } };
+                                      { METHOD(game), .traits = P2P_METHOD_VI } };
 
 /* ---- problems: node i has the point c_i with entries j + 2 i, and the solution is the mean of these points */
 
@@ -179,19 +181,19 @@ static p2p_status
 problem_of(void *user, size_t rank, p2p_problem **out)
 {
     static const p2p_layer whole = { .name = "x", .rows = DIM, .cols = 1, .offset = 0, .flags = 0 };
-    static const p2p_layer players[] = { { "u", HALF, 1, 0, 0 }, { "v", HALF, 1, HALF, P2P_LAYER_MAX } };
+    static const p2p_layer players[] = { { "u", HALF, 1, 0, 0 }, { "v", HALF, 1, HALF, P2P_LAYER_MAXIMISE } };
     run *r = user;
     const unsigned game = r->example->problem;
-    const p2p_problem_vt f = { .size = sizeof f,
-                               .layers = game ? players : &whole,
-                               .layer_count = game ? 2 : 1,
-                               .flags = game,
-                               .grad = game ? rotation : gradient,
-                               .smoothness = 1 };
+    const p2p_problem_definition f = { .size = sizeof f,
+                                       .layers = game ? players : &whole,
+                                       .layer_count = game ? 2 : 1,
+                                       .flags = game,
+                                       .gradient = game ? rotation : gradient,
+                                       .smoothness = 1 };
 
     for (size_t j = 0; j < DIM; j++)
         r->c[rank][j] = (double)(j + 2 * rank);
-    return p2p_problem_callback(out, &f, r->c[rank], P2P_F64);
+    return p2p_problem_new_custom(out, &f, r->c[rank], P2P_F64);
 }
 
 static void

@@ -121,7 +121,7 @@ static const char *
 registered_spec(const p2pi_compressor_vt *member)
 {
     static char text[256];
-    const p2p_shape shape = { 40, P2P_F64, 4 };
+    const p2p_vector_shape shape = { 40, P2P_F64, 4 };
     p2p_compressor *c;
 
     if (member->operands == 0)

@@ -13,7 +13,7 @@ typedef struct {
     double G[PROGRAM_ROWS][PROGRAM_DIM], h[PROGRAM_ROWS];
 } quadratic_program;
 
-/** `solve` of p2p_local_vt. */
+/** `solve` of p2p_coupled_definition. */
 p2p_status quadratic_program_solve(void *program, const double *w, const double *t, double *x);
 
 #endif

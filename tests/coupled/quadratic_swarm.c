@@ -20,8 +20,8 @@ enum { NODES_MAX = 25 };
 
 static struct {
     quadratic_program program;
-    p2p_local_vt table;
-    p2p_copy copies[PROGRAM_DIM];
+    p2p_coupled_definition table;
+    p2p_consensus_constraint copies[PROGRAM_DIM];
     double share[PROGRAM_DIM];
     unsigned round;
 } nodes[NODES_MAX];
@@ -80,18 +80,19 @@ static void
 read_node(size_t rank)
 {
     quadratic_program *f = &nodes[rank].program;
-    p2p_local_vt *table = &nodes[rank].table;
-    size_t *const sizes[] = { &table->dim,    &table->budgets, &table->equalities,
-                              &table->shared, &table->width,   &table->copy_count };
+    p2p_coupled_definition *table = &nodes[rank].table;
+    size_t *const sizes[] = { &table->dim,          &table->budgets, &table->equalities,
+                              &table->shared_count, &table->width,   &table->copy_count };
 
-    *table = (p2p_local_vt){
-        .size = sizeof *table, .share = nodes[rank].share, .copies = nodes[rank].copies, .solve = solve_in_units
-    };
+    *table = (p2p_coupled_definition){ .size = sizeof *table,
+                                       .budget_shares = nodes[rank].share,
+                                       .copies = nodes[rank].copies,
+                                       .solve = solve_in_units };
     for (size_t i = 0; i < sizeof sizes / sizeof *sizes; i++)
         *sizes[i] = count(PROGRAM_DIM);
     f->dim = table->dim;
     f->rows = count(PROGRAM_ROWS);
-    for (p2p_copy *c = nodes[rank].copies; c < nodes[rank].copies + table->copy_count; c++) {
+    for (p2p_consensus_constraint *c = nodes[rank].copies; c < nodes[rank].copies + table->copy_count; c++) {
         c->entry = count(PROGRAM_DIM);
         c->node = count(NODES_MAX);
         c->source = count(PROGRAM_DIM);
@@ -110,7 +111,7 @@ static p2p_status
 problem_of(void *user, size_t rank, p2p_problem **out)
 {
     (void)user;
-    return p2p_problem_local(out, &nodes[rank].table, &nodes[rank].program);
+    return p2p_problem_new_coupled(out, &nodes[rank].table, &nodes[rank].program);
 }
 
 static void

@@ -17,7 +17,7 @@
 enum { DIM = 40, NODES = 4, CAP = 1 << 14 };
 enum { LEAN_F32 = 1, FRAME_F64 = 1 | 4 | 8, STAGES_F64 = 1 | 4 | 16 }; /* forms of fuzz_compress.c */
 
-static const p2p_env env = { .seed = 17, .node = 2, .round = 9, .slot = 1, .scale = 0.75 };
+static const p2p_message_context env = { .seed = 17, .node = 2, .round = 9, .slot = 1, .scale = 0.75 };
 
 static void
 demand(int holds, const char *what)
@@ -85,7 +85,7 @@ write_seed(const char *folder, const char *spec, uint8_t form, const char *suffi
 {
     static uint8_t bytes[CAP];
     static double storage[DIM];
-    const p2p_shape shape = { DIM, form & 4 ? P2P_F64 : P2P_F32, NODES };
+    const p2p_vector_shape shape = { DIM, form & 4 ? P2P_F64 : P2P_F32, NODES };
     const uint16_t mark = compressor_spec_mark(spec);
     const uint8_t head[] = { (uint8_t)mark, (uint8_t)(mark >> 8), form };
     p2p_vec x = { storage, DIM, shape.type };

@@ -262,17 +262,17 @@ use_event(size_t rank, p2p_averager_event event)
     size_t len = 0;
 
     for (size_t r = 0; r < NODES; r++) {
-        bytes = p2p_averager_note(self, r, &len);
+        bytes = p2p_averager_metadata(self, r, &len);
         read_all(bytes, len);
     }
-    bytes = p2p_averager_state(self, &len);
+    bytes = p2p_averager_get_state(self, &len);
     require((bytes != NULL) == (event == P2P_AVERAGER_TAKE));
     read_all(bytes, len);
     for (size_t i = 0; has_mean && i < layer_count && st == P2P_OK; i++)
         st = p2p_averager_get(self, i, (p2p_vec){ mean, layers[i].dim, P2P_F64 }, &(int){ 0 });
     if (event == P2P_AVERAGER_DONE && tasks[rank] == P2P_TASK_LEAVE)
         p2p_averager_destroy(&averagers[rank]);
-    return event == P2P_AVERAGER_GIVE ? p2p_averager_give(self, "state", 5) : st;
+    return event == P2P_AVERAGER_GIVE ? p2p_averager_set_state(self, "state", 5) : st;
 }
 
 /* Run a node until it waits for the next hop. No input may make it run out of memory. */
@@ -283,7 +283,7 @@ attend(size_t rank)
     p2p_status st = P2P_OK;
 
     while (st == P2P_OK && averagers[rank] != NULL) {
-        if (!p2p_averager_look(averagers[rank])->is_busy)
+        if (!p2p_averager_get_progress(averagers[rank])->is_busy)
             begin_task(rank);
         if ((st = p2p_averager_wait(averagers[rank], 0, &event)) == P2P_OK)
             st = use_event(rank, event);

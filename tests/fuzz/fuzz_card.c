@@ -21,7 +21,7 @@ static void
 try_card(const uint8_t *bytes, size_t len)
 {
     char text[P2PI_CARD_TEXT];
-    p2p_card card;
+    p2p_peer card;
 
     if (p2pi_card_parse(&card, (const char *)bytes, len) != P2P_OK)
         return;
@@ -65,7 +65,7 @@ try_knock(const uint8_t *bytes, size_t len)
 static void
 try_reply(const uint8_t *bytes, size_t len)
 {
-    p2p_card cards[NODES];
+    p2p_peer cards[NODES];
     p2pi_reply reply;
     char *text;
 

@@ -29,7 +29,7 @@ typedef struct {
 static variant variants[VARIANTS];
 static size_t count;
 
-static const p2p_env env = { .seed = 17, .node = 2, .round = 9, .slot = 1, .scale = 0.75 };
+static const p2p_message_context env = { .seed = 17, .node = 2, .round = 9, .slot = 1, .scale = 0.75 };
 
 int LLVMFuzzerInitialize(int *argc, char ***argv);
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len);
@@ -104,7 +104,7 @@ receive(p2p_compressor *c, p2p_vec y, const uint8_t *bytes, size_t len)
     p2p_status checked = p2p_compressor_check(c, &env, bytes, len);
     p2p_status decoded = p2p_compressor_decode(c, &env, bytes, len, y);
     /* A receiver's memory adds up, and may refuse what is a message by itself. */
-    int tracked = (p2p_compressor_constants_of(c)->traits & P2P_TRACKED) != 0;
+    int tracked = (p2p_compressor_constants_of(c)->traits & P2P_COMPRESSOR_TRACKED) != 0;
 
     demand(decoded == P2P_OK || decoded == P2P_EPROTO);
     demand(checked == decoded || tracked);
@@ -167,7 +167,7 @@ LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
     static void (*const forms[])(p2p_compressor *, p2p_vec, const uint8_t *, size_t) = { receive, receive_frame,
                                                                                          receive_stages, receive };
     static double storage[MOST];
-    p2p_shape shape = { 0, P2P_F32, 4 };
+    p2p_vector_shape shape = { 0, P2P_F32, 4 };
     variant *v;
     p2p_compressor **c;
 
@@ -179,7 +179,7 @@ LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
     c = &v->opened[bytes[2] & 7];
     demand(*c != NULL || p2p_compressor_new(c, v->spec, &shape) == P2P_OK);
     forms[bytes[2] >> 3 & 3](*c, (p2p_vec){ storage, shape.dim, shape.type }, bytes + 3, len - 3);
-    if (p2p_compressor_constants_of(*c)->traits & P2P_STATEFUL)
+    if (p2p_compressor_constants_of(*c)->traits & P2P_COMPRESSOR_STATEFUL)
         p2p_compressor_destroy(c);
     return 0;
 }

@@ -209,15 +209,15 @@ static void
 run_shape(size_t dim, const char *set, const uint8_t *bytes, size_t len)
 {
     const p2p_layer whole = { .name = "x", .rows = dim, .cols = 1, .offset = 0, .flags = 0 };
-    const p2p_problem_vt table = {
-        .size = sizeof table, .layers = &whole, .layer_count = 1, .grad = gradient, .set = set
+    const p2p_problem_definition table = {
+        .size = sizeof table, .layers = &whole, .layer_count = 1, .gradient = gradient, .set = set
     };
     p2pi_arena *arena;
     p2p_problem *problem;
     input_parts in;
 
     require(p2pi_arena_new(&arena) == P2P_OK);
-    require(p2p_problem_callback(&problem, &table, NULL, P2P_F64) == P2P_OK);
+    require(p2p_problem_new_custom(&problem, &table, NULL, P2P_F64) == P2P_OK);
     if (split(problem, bytes, len, &in) && p2pi_precond_is_valid(in.precond, dim, dim == SMALL))
         run_check(problem, &in, arena);
     p2pi_arena_destroy(&arena);

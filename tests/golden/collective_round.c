@@ -5,8 +5,8 @@
 
 enum { SPARE = 64 };
 
-static p2p_env
-env_of(p2p_env env, size_t node)
+static p2p_message_context
+env_of(p2p_message_context env, size_t node)
 {
     env.node = (uint32_t)node;
     return env;
@@ -24,13 +24,13 @@ reduce(const p2pi_stage *stage, p2p_dtype type, uint8_t *const *bytes, size_t no
 }
 
 static p2p_status
-run_stage(p2p_compressor *const *c, size_t nodes, size_t at, const p2pi_stage *stage, const p2p_view *x, p2p_env env,
-          uint8_t *const *bytes, collective_look *look, void *user)
+run_stage(p2p_compressor *const *c, size_t nodes, size_t at, const p2pi_stage *stage, const p2p_view *x,
+          p2p_message_context env, uint8_t *const *bytes, collective_look *look, void *user)
 {
     p2p_status st = P2P_OK;
 
     for (size_t j = 0; j < nodes && st == P2P_OK; j++) {
-        p2p_env own = env_of(env, j);
+        p2p_message_context own = env_of(env, j);
         const p2pi_stage *stages;
 
         p2pi_collective_stages(c[j], &own, &stages);
@@ -42,7 +42,7 @@ run_stage(p2p_compressor *const *c, size_t nodes, size_t at, const p2pi_stage *s
         return st;
     reduce(stage, x[0].type, bytes, nodes, env.round);
     for (size_t j = 0; j < nodes && st == P2P_OK; j++) {
-        p2p_env own = env_of(env, j);
+        p2p_message_context own = env_of(env, j);
 
         st = p2pi_collective_absorb(c[j], at, &own, bytes[0]);
     }
@@ -50,10 +50,10 @@ run_stage(p2p_compressor *const *c, size_t nodes, size_t at, const p2pi_stage *s
 }
 
 p2p_status
-collective_round(p2p_compressor *const *c, size_t nodes, const p2p_view *x, p2p_env env, const p2p_vec *y,
+collective_round(p2p_compressor *const *c, size_t nodes, const p2p_view *x, p2p_message_context env, const p2p_vec *y,
                  const p2p_vec *rest, collective_look *look, void *user)
 {
-    p2p_env own = env_of(env, 0);
+    p2p_message_context own = env_of(env, 0);
     const p2pi_stage *stages;
     size_t count = p2pi_collective_stages(c[0], &own, &stages);
     uint8_t **bytes = calloc(nodes * (count + 1), sizeof *bytes);

@@ -14,7 +14,7 @@ typedef void collective_look(void *user, size_t node, size_t stage, const p2pi_s
  * @param rest  a node each: what its part leaves of what it meant to send; NULL: not wanted.
  * @param look  NULL: nobody looks.
  */
-p2p_status collective_round(p2p_compressor *const *c, size_t nodes, const p2p_view *x, p2p_env env, const p2p_vec *y,
-                            const p2p_vec *rest, collective_look *look, void *user);
+p2p_status collective_round(p2p_compressor *const *c, size_t nodes, const p2p_view *x, p2p_message_context env,
+                            const p2p_vec *y, const p2p_vec *rest, collective_look *look, void *user);
 
 #endif

@@ -23,15 +23,15 @@ p2p_status
 golden_affine_open(p2p_problem **out, golden_affine *operator, double * numbers, size_t dim, const char *set)
 {
     const p2p_layer layer = { .name = "z", .rows = dim, .cols = 1, .offset = 0, .flags = 0 };
-    const p2p_problem_vt table = { .size = sizeof table,
-                                   .layers = &layer,
-                                   .layer_count = 1,
-                                   .flags = P2P_PROBLEM_GAME,
-                                   .grad = operator_at,
-                                   .set = set };
+    const p2p_problem_definition table = { .size = sizeof table,
+                                           .layers = &layer,
+                                           .layer_count = 1,
+                                           .flags = P2P_PROBLEM_GAME,
+                                           .gradient = operator_at,
+                                           .set = set };
 
     operator->numbers = numbers;
-    return p2p_problem_callback(out, &table, operator, P2P_F64);
+    return p2p_problem_new_custom(out, &table, operator, P2P_F64);
 }
 
 p2p_status

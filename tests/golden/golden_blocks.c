@@ -55,7 +55,7 @@ next_gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g
 }
 
 /* A layer is [name, [rows]] or [name, [rows, columns]]. */
-static p2p_problem_vt
+static p2p_problem_definition
 table_of(const json_t *file)
 {
     const json_t *list = json_object_get(file, "layers");
@@ -73,15 +73,16 @@ table_of(const json_t *file)
                                  .flags = 0 };
         offset += layers[i].rows * layers[i].cols;
     }
-    return (p2p_problem_vt){
-        .size = sizeof(p2p_problem_vt), .layers = layers, .layer_count = json_array_size(list), .grad = next_gradient
-    };
+    return (p2p_problem_definition){ .size = sizeof(p2p_problem_definition),
+                                     .layers = layers,
+                                     .layer_count = json_array_size(list),
+                                     .gradient = next_gradient };
 }
 
 static p2p_status
 follow(const json_t *file, const char *method, const json_t *gradients, const json_t *expected, double *worst)
 {
-    const p2p_problem_vt table = table_of(file);
+    const p2p_problem_definition table = table_of(file);
     size_t dim, count;
     sequence s = { golden_all_numbers(gradients, &count), 0 };
     double *start = golden_all_numbers(json_object_get(file, "x0"), &dim), *x = golden_vector(dim);
@@ -94,7 +95,7 @@ follow(const json_t *file, const char *method, const json_t *gradients, const js
 
     snprintf(spec, sizeof spec, "%s%cstep=%.17g", method, strchr(method, ':') ? ',' : ':',
              json_number_value(json_object_get(file, "lr")));
-    if ((st = p2p_problem_callback(&problem, &table, &s, P2P_F64)) == P2P_OK)
+    if ((st = p2p_problem_new_custom(&problem, &table, &s, P2P_F64)) == P2P_OK)
         st = p2p_topology_new(&graph, "complete", NULL, 1, 0);
     config.topology = graph;
     if (st == P2P_OK)
@@ -195,13 +196,13 @@ run_batches(const json_t *file, const char *kind, int shuffle)
 {
     enum { NODE = 3, SAMPLES = 13 };
     const p2p_layer layer = { .name = "x", .rows = 1, .cols = 1, .offset = 0, .flags = 0 };
-    const p2p_problem_vt table = {
-        .size = sizeof table, .layers = &layer, .layer_count = 1, .samples = SAMPLES, .grad = next_gradient
+    const p2p_problem_definition table = {
+        .size = sizeof table, .layers = &layer, .layer_count = 1, .samples = SAMPLES, .gradient = next_gradient
     };
     const json_t *expected = json_object_get(json_object_get(file, "batches"), kind);
     const p2p_batch batch = { json_array_size(json_array_get(expected, 0)), shuffle };
     p2p_problem *problem = NULL;
-    p2p_status st = p2p_problem_callback(&problem, &table, NULL, P2P_F64);
+    p2p_status st = p2p_problem_new_custom(&problem, &table, NULL, P2P_F64);
     int same = json_array_size(expected) > 0;
     char name[64];
 

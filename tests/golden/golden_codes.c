@@ -33,7 +33,7 @@ numbers_are(const json_t *list, const double *found, size_t n, double *error)
 
 /* Message and decoded vector of x. */
 static size_t
-run_compressor(p2p_compressor *c, const p2p_env *env, p2p_view x, p2p_vec y)
+run_compressor(p2p_compressor *c, const p2p_message_context *env, p2p_view x, p2p_vec y)
 {
     size_t len;
 
@@ -46,10 +46,11 @@ run_compressor(p2p_compressor *c, const p2p_env *env, p2p_view x, p2p_vec y)
 
 /* Encode and decode a vector with the spec. */
 static size_t
-decode_of(const json_t *list, const char *spec, const p2p_env *env, double **found, size_t *dim, double *nominal)
+decode_of(const json_t *list, const char *spec, const p2p_message_context *env, double **found, size_t *dim,
+          double *nominal)
 {
     double *x = golden_all_numbers(list, dim);
-    const p2p_shape shape = { *dim, P2P_F64, 1 };
+    const p2p_vector_shape shape = { *dim, P2P_F64, 1 };
     p2p_compressor *c;
     size_t len = 0;
 
@@ -93,7 +94,7 @@ keys_are(const json_t *file)
 static void
 run_fastsgd(const char *name, const json_t *file)
 {
-    const p2p_env env = { .scale = 1 };
+    const p2p_message_context env = { .scale = 1 };
     const int delta = strcmp(json_string_value(json_object_get(file, "keymode")), "delta") == 0;
     char spec[128];
     double *found, nominal = 0, error = 0;
@@ -138,11 +139,11 @@ static void
 run_hdc(const char *name, const json_t *file)
 {
     enum { ROUND = 1 }; /* of the case's signs */
-    const p2p_env env = { .seed = (uint64_t)integer(file, "seed"),
-                          .node = (uint32_t)integer(file, "node"),
-                          .round = ROUND,
-                          .slot = 0,
-                          .scale = 1 };
+    const p2p_message_context env = { .seed = (uint64_t)integer(file, "seed"),
+                                      .node = (uint32_t)integer(file, "node"),
+                                      .round = ROUND,
+                                      .slot = 0,
+                                      .scale = 1 };
     char spec[128];
     double *found, nominal, error = 0;
     size_t dim, count = golden_numbers(json_object_get(file, "encoded"), 0, NULL), len;
@@ -320,7 +321,7 @@ run_lhc(const char *name, const json_t *file)
 /* ---- layer-wise */
 
 static int
-decodes_to(const json_t *wanted, const json_t *x, const char *spec, const p2p_env *env, double *error)
+decodes_to(const json_t *wanted, const json_t *x, const char *spec, const p2p_message_context *env, double *error)
 {
     double *found, nominal;
     size_t dim;
@@ -334,11 +335,11 @@ static void
 run_layerwise(const char *name, const json_t *file)
 {
     const json_t *layers = json_object_get(file, "layers"), *layer;
-    p2p_env env = { .seed = (uint64_t)integer(file, "seed"),
-                    .node = (uint32_t)integer(file, "node"),
-                    .round = (uint32_t)integer(file, "round"),
-                    .slot = 0,
-                    .scale = 1 };
+    p2p_message_context env = { .seed = (uint64_t)integer(file, "seed"),
+                                .node = (uint32_t)integer(file, "node"),
+                                .round = (uint32_t)integer(file, "round"),
+                                .slot = 0,
+                                .scale = 1 };
     char spec[64];
     double error = 0;
     size_t i;

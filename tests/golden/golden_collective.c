@@ -111,7 +111,7 @@ look(void *user, size_t node, size_t stage, const p2pi_stage *what, const uint8_
 }
 
 static void
-run_round(swarm *s, p2p_env env, const json_t *inputs)
+run_round(swarm *s, p2p_message_context env, const json_t *inputs)
 {
     p2p_view *x = golden_array(s->nodes, sizeof *x);
     p2p_vec *y = golden_array(s->nodes, sizeof *y);
@@ -155,13 +155,13 @@ open_sketches(swarm *s, const json_t *sketch)
                  (int)json_integer_value(json_object_get(sketch, "rows")),
                  (int)json_integer_value(json_object_get(sketch, "cols")),
                  json_string_value(json_object_get(sketch, "k")), memory ? ",memory=1,momentum=0.5" : "");
-        if (p2p_compressor_new(&s->c[memory], spec, &(p2p_shape){ s->dim, P2P_F64, 1 }) != P2P_OK)
+        if (p2p_compressor_new(&s->c[memory], spec, &(p2p_vector_shape){ s->dim, P2P_F64, 1 }) != P2P_OK)
             s->why = p2p_last_error();
     }
 }
 
 static void
-send_sketch(swarm *s, size_t memory, p2p_env env, const char *frame, const json_t *wanted)
+send_sketch(swarm *s, size_t memory, p2p_message_context env, const char *frame, const json_t *wanted)
 {
     const size_t cap = p2p_compressor_bound(s->c[memory]);
     uint8_t *bytes = golden_array(cap, 1);
@@ -182,11 +182,11 @@ send_sketch(swarm *s, size_t memory, p2p_env env, const char *frame, const json_
 static void
 run_sketches(swarm *s, const json_t *sketch, const json_t *inputs)
 {
-    p2p_env env = { .seed = (uint64_t)json_integer_value(json_object_get(sketch, "seed")),
-                    .node = 0,
-                    .round = 0,
-                    .slot = 0,
-                    .scale = 1 };
+    p2p_message_context env = { .seed = (uint64_t)json_integer_value(json_object_get(sketch, "seed")),
+                                .node = 0,
+                                .round = 0,
+                                .slot = 0,
+                                .scale = 1 };
     const json_t *steps = json_object_get(sketch, "steps"), *step;
     size_t round;
 
@@ -260,14 +260,14 @@ golden_collective(const char *key, const json_t *rounds, const json_t *inputs, c
         return 0;
     allocate(&s, file);
     for (size_t j = 0; j < s.nodes && s.why == NULL; j++)
-        if (p2p_compressor_new(&s.c[j], s.kind->spec, &(p2p_shape){ s.dim, P2P_F64, s.nodes }) != P2P_OK)
+        if (p2p_compressor_new(&s.c[j], s.kind->spec, &(p2p_vector_shape){ s.dim, P2P_F64, s.nodes }) != P2P_OK)
             s.why = p2p_last_error();
     for (round = 0; round < json_array_size(rounds) && s.why == NULL; round++) {
-        p2p_env env = { .seed = (uint64_t)json_integer_value(json_object_get(file, s.kind->seed)),
-                        .node = 0,
-                        .round = (uint32_t)round,
-                        .slot = 0,
-                        .scale = 1 };
+        p2p_message_context env = { .seed = (uint64_t)json_integer_value(json_object_get(file, s.kind->seed)),
+                                    .node = 0,
+                                    .round = (uint32_t)round,
+                                    .slot = 0,
+                                    .scale = 1 };
 
         s.record = json_array_get(rounds, round);
         run_round(&s, env, json_array_get(inputs, round));

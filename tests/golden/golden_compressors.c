@@ -17,7 +17,7 @@
 /* The compressor and the buffers for one spec and shape. */
 typedef struct {
     p2p_compressor *compressor;
-    p2p_shape shape;
+    p2p_vector_shape shape;
     void *x, *y;          /* dim entries of the type */
     double *wanted, *got; /* dim doubles */
     uint8_t *lean, *frame, *again;
@@ -38,15 +38,15 @@ integer_of(const json_t *object, const char *key)
     return (uint32_t)json_integer_value(json_object_get(object, key));
 }
 
-static p2p_env
+static p2p_message_context
 env_of(const json_t *object)
 {
     const json_t *scale = json_object_get(object, "scale");
-    p2p_env env = { .seed = integer_of(object, "seed"),
-                    .node = integer_of(object, "node"),
-                    .round = integer_of(object, "round"),
-                    .slot = integer_of(object, "slot"),
-                    .scale = scale ? json_number_value(scale) : 1 };
+    p2p_message_context env = { .seed = integer_of(object, "seed"),
+                                .node = integer_of(object, "node"),
+                                .round = integer_of(object, "round"),
+                                .slot = integer_of(object, "slot"),
+                                .scale = scale ? json_number_value(scale) : 1 };
 
     return env;
 }
@@ -68,7 +68,7 @@ bench_clear(bench *b)
 static int
 bench_open(bench *b, const char *name, const char *spec, size_t dim, p2p_dtype type, size_t nodes)
 {
-    p2p_shape shape = { dim, type, nodes };
+    p2p_vector_shape shape = { dim, type, nodes };
 
     memset(b, 0, sizeof *b);
     b->shape = shape;
@@ -138,7 +138,7 @@ allowed_error(const bench *b)
 static const char *
 try_case(const bench *b, const json_t *c, double *error)
 {
-    p2p_env env = env_of(c);
+    p2p_message_context env = env_of(c);
     size_t len, frame_len, again_len;
 
     if (p2p_compressor_encode(b->compressor, p2p_view_of(vec_of(b, b->x)), &env, b->lean, b->cap, &len) != P2P_OK)
@@ -207,7 +207,7 @@ state_error(const bench *b, const char *wanted_name, const json_t *values)
 }
 
 static const char *
-try_round(const bench *b, const json_t *record, const p2p_env *env, double *worst)
+try_round(const bench *b, const json_t *record, const p2p_message_context *env, double *worst)
 {
     const json_t *values;
     const char *name;
@@ -240,7 +240,7 @@ run_sequence(const json_t *file, const char *path)
     json_t *inputs = golden_beside(path, "seq-inputs.json");
     const json_t *record, *x = json_array_get(json_array_get(inputs, 0), 0);
     const char *spec = text_of(file, "config"), *why = NULL;
-    p2p_env env = env_of(file);
+    p2p_message_context env = env_of(file);
     double worst = 0;
     char name[256];
     size_t round;
@@ -299,7 +299,7 @@ single_message(const char *key, const json_t *cases, uint64_t *seed, char *spec,
 
 /* A point-to-point sequence of a low-rank scheme at node 0. Factorisations agree only to 1e-9. */
 static const char *
-try_low_rank(const bench *b, const json_t *inputs, const json_t *rounds, p2p_env env, double *worst)
+try_low_rank(const bench *b, const json_t *inputs, const json_t *rounds, p2p_message_context env, double *worst)
 {
     const json_t *record;
     size_t round, len;
@@ -327,7 +327,7 @@ try_low_rank(const bench *b, const json_t *inputs, const json_t *rounds, p2p_env
 
 /* Why the case fails, or NULL. */
 static const char *
-try_single(const bench *b, const json_t *c, const p2p_env *env, double *error)
+try_single(const bench *b, const json_t *c, const p2p_message_context *env, double *error)
 {
     const json_t *decoded = json_is_array(c) ? c : json_object_get(c, "decoded");
     size_t len, frame_len;
@@ -351,7 +351,7 @@ run_swarm(const json_t *file, const char *path)
 
     json_object_foreach(json_object_get(file, "cases"), key, c)
     {
-        p2p_env env = { .seed = integer_of(file, "seed"), .node = 1, .round = 0, .slot = 0, .scale = 1 };
+        p2p_message_context env = { .seed = integer_of(file, "seed"), .node = 1, .round = 0, .slot = 0, .scale = 1 };
         char name[256], spec[256];
         const char *why = "no such input";
         double error = NAN;
@@ -390,7 +390,7 @@ static void
 run_decoded(const json_t *file, const char *path)
 {
     const json_t *c, *x = json_object_get(file, "input");
-    const p2p_env env = env_of(file);
+    const p2p_message_context env = env_of(file);
     size_t index;
 
     json_array_foreach(json_object_get(file, "cases"), index, c)
@@ -419,7 +419,7 @@ static int
 is_refused(const bench *b, const json_t *c)
 {
     int framed = json_object_get(c, "frame") != NULL;
-    p2p_env env = env_of(c);
+    p2p_message_context env = env_of(c);
     size_t len = golden_hex_read(text_of(c, framed ? "frame" : "lean"), b->frame, b->cap), lean_len;
     p2p_vec y = vec_of(b, b->y);
 
@@ -473,7 +473,7 @@ run_refused(const json_t *file, const char *path)
 
     json_array_foreach(file, index, c)
     {
-        p2p_env env = { .seed = 3, .node = 1, .round = 2, .slot = 0, .scale = 1 };
+        p2p_message_context env = { .seed = 3, .node = 1, .round = 2, .slot = 0, .scale = 1 };
         size_t at = integer_of(c, "at"), len;
         const char *value = text_of(c, "value");
         char name[256];

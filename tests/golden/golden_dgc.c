@@ -77,8 +77,8 @@ keep_message(void *user, uint32_t round, size_t from, size_t to, p2pi_message *m
 static int
 is_sent(const exchange *e, const json_t *record)
 {
-    const p2p_shape shape = { e->dim, P2P_F64, e->nodes };
-    const p2p_env env = { .scale = 1 };
+    const p2p_vector_shape shape = { e->dim, P2P_F64, e->nodes };
+    const p2p_message_context env = { .scale = 1 };
     const size_t cap = 256 + 32 * e->dim;
     uint8_t *frame = golden_array(cap, 1), *lean = golden_array(cap, 1);
     size_t len = golden_hex_read(json_string_value(json_object_get(record, "frame")), frame, cap), lean_len;
@@ -136,7 +136,9 @@ dgc_run(const char *path, const json_t *file)
                    .dim = json_array_size(json_array_get(json_array_get(inputs, 0), 0)),
                    .sender = (size_t)json_integer_value(json_object_get(file, "node")) };
     const p2p_layer layer = { .name = "x", .rows = e.dim, .cols = 1, .offset = 0, .flags = 0 };
-    const p2p_problem_vt table = { .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = grad };
+    const p2p_problem_definition table = {
+        .size = sizeof table, .layers = &layer, .layer_count = 1, .gradient = grad
+    };
     char name[256], method[256];
     p2pi_engine_config config = { .seed = (uint64_t)json_integer_value(json_object_get(file, "seed")),
                                   .method = method };
@@ -151,7 +153,7 @@ dgc_run(const char *path, const json_t *file)
     if (e.sender >= e.nodes)
         st = p2p_fail(P2P_EINVAL, "%zu nodes, %zu entries, sender %zu", e.nodes, e.dim, e.sender);
     for (size_t i = 0; i < e.nodes && st == P2P_OK; i++)
-        st = p2p_problem_callback(&problems[i], &table, &e, P2P_F64);
+        st = p2p_problem_new_custom(&problems[i], &table, &e, P2P_F64);
     config.topology = star;
     if (st == P2P_OK && (st = lockstep_new(&swarm, &config, problems, NULL)) == P2P_OK) {
         swarm.said = keep_message;

@@ -163,7 +163,7 @@ make_logistic(estimator_case *c, size_t i)
     p2pi_text_append(spec, sizeof spec, "logistic:lambda=%.17g", json_number_value(json_object_get(problem, "lam")));
     if ((st = p2p_data_from_dense(&c->shards[i], rows, c->d, a, labels)) != P2P_OK)
         return st;
-    return p2p_problem_new(&c->problems[i], spec, c->shards[i], P2P_F64, i, c->n, 0);
+    return p2p_problem_new_builtin(&c->problems[i], spec, c->shards[i], P2P_F64, i, c->n, 0);
 }
 
 /* Quadratics are those that the case's seed draws: the file's D and c are to say the same. */
@@ -181,8 +181,8 @@ make_quadratic(estimator_case *c, size_t i)
     if (golden_numbers(json_array_get(json_object_get(problem, "D"), i), c->d, numbers) != c->d ||
         golden_numbers(json_array_get(json_object_get(problem, "c"), i), c->d, numbers + c->d) != c->d)
         return p2p_fail(P2P_EPARSE, "D and c must have %zu entries", c->d);
-    if ((st = p2p_problem_new(&c->problems[i], spec, NULL, P2P_F64, i, c->n,
-                              (uint64_t)json_integer_value(json_object_get(c->file, "seed")))) != P2P_OK ||
+    if ((st = p2p_problem_new_builtin(&c->problems[i], spec, NULL, P2P_F64, i, c->n,
+                                      (uint64_t)json_integer_value(json_object_get(c->file, "seed")))) != P2P_OK ||
         (st = p2p_problem_grad(c->problems[i], x, NULL, 0, (p2p_vec){ g, c->d, P2P_F64 })) != P2P_OK ||
         (st = golden_diagonal_gradient(&of_node, x, NULL, 0, (p2p_vec){ expected, c->d, P2P_F64 })) != P2P_OK)
         return st;

@@ -131,7 +131,7 @@ open_drawn(run *r, const json_t *data, const char *spec)
     else
         snprintf(text, sizeof text, "%s", spec);
     for (size_t i = 0; i < r->nodes; i++)
-        require(r, p2p_problem_new(&r->problems[i], text, NULL, P2P_F64, i, r->nodes, seed));
+        require(r, p2p_problem_new_builtin(&r->problems[i], text, NULL, P2P_F64, i, r->nodes, seed));
 }
 
 /* A sample of a factorisation is a cell's row and column. */
@@ -165,7 +165,7 @@ open_problems(run *r, const json_t *file, const char *spec)
     if (r->whole != NULL)
         require(r, p2p_data_split(r->whole, NULL, r->nodes, r->parts));
     for (size_t i = 0; i < r->nodes && r->parts[i] != NULL; i++)
-        require(r, p2p_problem_new(&r->problems[i], spec, r->parts[i], P2P_F64, i, r->nodes, r->seed));
+        require(r, p2p_problem_new_builtin(&r->problems[i], spec, r->parts[i], P2P_F64, i, r->nodes, r->seed));
 }
 
 /* The sum over the samples of (gradient / count)^2, entry by entry. */

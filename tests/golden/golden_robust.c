@@ -84,7 +84,7 @@ make_forged(robust_case *c, size_t to)
 static p2p_status
 encode_forged(robust_case *c, uint32_t round, uint8_t *bytes)
 {
-    const p2p_env env = {
+    const p2p_message_context env = {
         .seed = c->swarm.seed, .node = (uint32_t)c->attacker, .round = round, .slot = 0, .scale = 1
     };
     const p2p_vec forged = vector_of(c, c->forged), estimate = vector_of(c, c->estimate);
@@ -160,8 +160,8 @@ make_problems(robust_case *c)
 {
     const json_t *problem = json_object_get(c->file, "problem");
     const p2p_layer layer = { .name = "x", .rows = c->d, .cols = 1, .offset = 0, .flags = 0 };
-    const p2p_problem_vt table = {
-        .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = golden_diagonal_gradient
+    const p2p_problem_definition table = {
+        .size = sizeof table, .layers = &layer, .layer_count = 1, .gradient = golden_diagonal_gradient
     };
     p2p_status st = P2P_OK;
 
@@ -171,7 +171,7 @@ make_problems(robust_case *c)
         golden_numbers(json_array_get(json_object_get(problem, "D"), i), c->d, D);
         golden_numbers(json_array_get(json_object_get(problem, "c"), i), c->d, D + c->d);
         c->quadratic[i] = D;
-        st = p2p_problem_callback(&c->problems[i], &table, &c->quadratic[i], P2P_F64);
+        st = p2p_problem_new_custom(&c->problems[i], &table, &c->quadratic[i], P2P_F64);
     }
     return st;
 }
@@ -203,7 +203,7 @@ set_up(robust_case *c)
     const char *rule = json_string_value(json_object_get(c->file, "rule"));
     const char *compressor = json_string_value(json_object_get(c->file, "compressor"));
     const int trims = strcmp(rule, "bridge-t") == 0 || strcmp(rule, "ios") == 0;
-    const p2p_shape shape = { c->d, P2P_F64, c->n };
+    const p2p_vector_shape shape = { c->d, P2P_F64, c->n };
     char method[256], aggregator[256], attack[256];
     p2p_topology_figures figures;
     p2p_status st;

@@ -59,8 +59,8 @@ static p2p_status
 open_given(system_case *c, const p2p_layer *layers, size_t count, given of)
 {
     given *users = golden_array(c->n, sizeof *users);
-    const p2p_problem_vt table = {
-        .size = sizeof table, .layers = layers, .layer_count = count, .grad = given_gradient
+    const p2p_problem_definition table = {
+        .size = sizeof table, .layers = layers, .layer_count = count, .gradient = given_gradient
     };
     p2p_status st = allocate(c);
 
@@ -68,7 +68,7 @@ open_given(system_case *c, const p2p_layer *layers, size_t count, given of)
         users[i] = of;
         users[i].node = i;
         users[i].n = c->n;
-        st = p2p_problem_callback(&c->problems[i], &table, &users[i], P2P_F64);
+        st = p2p_problem_new_custom(&c->problems[i], &table, &users[i], P2P_F64);
     }
     return st;
 }
@@ -124,8 +124,8 @@ open_quadratics(system_case *c)
     st = allocate(c);
     snprintf(spec, sizeof spec, "quadratic:dim=%zu", c->d);
     for (size_t i = 0; i < c->n && st == P2P_OK; i++)
-        st = p2p_problem_new(&c->problems[i], spec, NULL, P2P_F64, i, c->n,
-                             (uint64_t)json_integer_value(json_object_get(q, "seed")));
+        st = p2p_problem_new_builtin(&c->problems[i], spec, NULL, P2P_F64, i, c->n,
+                                     (uint64_t)json_integer_value(json_object_get(q, "seed")));
     return st;
 }
 

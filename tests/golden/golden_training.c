@@ -168,7 +168,7 @@ open_problems(training_case *c)
     if ((st = p2p_data_from_dense(&c->whole, rows, entries / rows, a, labels)) == P2P_OK)
         st = p2p_data_split(c->whole, NULL, c->n, c->shards);
     for (size_t i = 0; i < c->n && st == P2P_OK; i++) {
-        st = p2p_problem_new(&c->problems[i], spec, c->shards[i], P2P_F64, i, c->n, 1);
+        st = p2p_problem_new_builtin(&c->problems[i], spec, c->shards[i], P2P_F64, i, c->n, 1);
         golden_numbers(json_object_get(c->file, "x0"), c->d, c->start + i * c->d);
     }
     return st;

@@ -67,7 +67,7 @@ set_spec(vi_case *c)
 
 /* method:key=value,... with the parameters that are the method's options. */
 static void
-method_spec(vi_case *c, const p2p_entry *method)
+method_spec(vi_case *c, const p2p_component_info *method)
 {
     json_t *parameters = json_object_get(c->file, "parameters"), *value;
     const char *key;
@@ -83,10 +83,10 @@ method_spec(vi_case *c, const p2p_entry *method)
     }
 }
 
-static const p2p_entry *
+static const p2p_component_info *
 find_method(const char *name)
 {
-    const p2p_entry *entry = NULL;
+    const p2p_component_info *entry = NULL;
 
     for (size_t i = 0; (entry = p2pi_method_entry(i)) != NULL && strcmp(entry->name, name) != 0; i++)
         continue;

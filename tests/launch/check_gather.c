@@ -1,4 +1,4 @@
-/* p2p_swarm_gather with two ranks in one thread. Each rank gets the bytes that the other one has sent before. */
+/* p2p_swarm_bootstrap_allgather with two ranks in one thread. Each rank gets the bytes that the other one has sent before. */
 #include "runner.h"
 
 #include <p2popt/internal/all.h>
@@ -54,7 +54,7 @@ start(size_t rank)
     self->rank = rank;
     self->launch = (p2p_launch){ .size = sizeof self->launch, .interface = "lo", .prepare = prepare, .user = self };
     ck_ok(p2p_swarm_new(&self->swarm));
-    return p2p_swarm_gather(self->swarm, rank, 2, gather, &self->launch);
+    return p2p_swarm_bootstrap_allgather(self->swarm, rank, 2, gather, &self->launch);
 }
 
 static void
@@ -81,7 +81,8 @@ START_TEST(a_rank_gets_the_card_and_the_settings_of_rank_0)
         ck_assert_str_eq(p2p_swarm_public_key(ranks[1].swarm, rank), ranks[rank].launch.identity.public_key);
     ck_assert_str_eq(p2p_swarm_endpoint(ranks[1].swarm, 0), p2p_swarm_endpoint(ranks[0].swarm, 0));
     ck_assert_str_eq(p2p_swarm_get(ranks[1].swarm, "rounds"), "77");
-    ck_fails(p2p_swarm_gather(ranks[1].swarm, 1, 2, gather, &ranks[1].launch), P2P_EINVAL, "one without nodes");
+    ck_fails(p2p_swarm_bootstrap_allgather(ranks[1].swarm, 1, 2, gather, &ranks[1].launch), P2P_EINVAL,
+             "one without nodes");
 }
 END_TEST
 

@@ -17,7 +17,8 @@ headers() { (cd "$include" && find . -type f | sed 's|^\./||' | sort); }
 # Before you add an unstable header to this list, read "Change the public interface" in CONTRIBUTING.md.
 has_intended_headers() {
     { (cd "$SRCDIR/include" && ls p2popt.h p2popt/*.h) &&
-        printf 'p2popt/unstable/%s.h\n' kernels loop_values method_details simulator spec_traits; } | sort >intended &&
+        printf 'p2popt/unstable/%s.h\n' averager invitation kernels loop_values method method_details oracle \
+            simulator spec_traits; } | sort >intended &&
         headers | diff intended -
 }
 check "exactly the stable headers and the intended unstable ones are installed" has_intended_headers
@@ -45,8 +46,9 @@ all_have_pages() {
 check "each public function has a comment and a page" all_have_pages
 names_header() { grep -qx ".In $2" "$man3/$1.3"; } # FUNCTION HEADER
 audiences() {
-    names_header p2p_solve p2popt.h && names_header p2p_send p2popt/extension.h && names_header p2p_data_read p2popt/tables.h &&
-        ! cc -E -P -I"$SRCDIR/include" "$SRCDIR/include/p2popt.h" | grep -w 'p2p_send\|p2p_data_read'
+    names_header p2p_solve p2popt.h && names_header p2p_compressor_register p2popt/extension.h &&
+        names_header p2p_collective_send p2popt/unstable/method.h && names_header p2p_data_read p2popt/tables.h &&
+        ! cc -E -P -I"$SRCDIR/include" "$SRCDIR/include/p2popt.h" | grep -w 'p2p_collective_send\|p2p_data_read'
 }
 check "there are separate headers for applications, custom methods and data sets" audiences
 needs mandoc "the pages lint" mandoc -Tlint -Wwarning "$man3"/*.3
@@ -60,7 +62,7 @@ shows() { # PAGE TEXT...
 needs man "man p2p_node_new has the prototype, the comment and the errors" shows p2p_node_new \
     'p2p_node_new(p2p_node **out, const p2p_node_config *config);' 'calls no callback' 'P2P_EIO (data, address in use)'
 needs man "the page of a struct explains its members" shows p2p_node_config 'uint32_t report_every' 'rounds between reports'
-needs man "the page of a header has its constants" shows p2popt-problem.h 'P2P_LAYER_DECAY = 1'
+needs man "the page of a header has its constants" shows p2popt-layer.h 'P2P_LAYER_DECAY = 1'
 omits_uncommented() {
     printf '/* A header. */\n/** One. */\nP2P_API int p2p_one(void);\nP2P_API int p2p_two(void);\n' >new.h && mkdir new &&
         awk -v folder=new -f "$SRCDIR/man/header-pages.awk" new.h && [ -e new/p2p_one.3 ] && [ ! -e new/p2p_two.3 ]

@@ -40,7 +40,7 @@ main(int argc, char **argv)
     counts found = { 0 };
     p2p_node *node;
 
-    if (argc != 3 || p2p_node_open(&node, argv[1], argv[2], (p2p_vec){ x, 4, P2P_F64 }) != P2P_OK) {
+    if (argc != 3 || p2p_node_new_from_files(&node, argv[1], argv[2], (p2p_vec){ x, 4, P2P_F64 }) != P2P_OK) {
         fprintf(stderr, "no node: %s\n", p2p_last_error());
         return 2;
     }

@@ -22,12 +22,16 @@ undeclared() {
 }
 check "every stable symbol is declared in a public header" "$(undeclared 'P2POPT_[0-9]*' "$SRCDIR"/include/p2popt/*.h)" ""
 check "every other symbol is declared in an unstable or internal header" \
-    "$(undeclared 'P2POPT_UNSTABLE_.*' "$SRCDIR"/include/p2popt/*/*.h)" ""
+    "$(undeclared 'P2POPT_UNSTABLE_.*' "$SRCDIR"/include/p2popt/unstable/*.h)$(
+        undeclared 'P2POPT_INTERNAL_.*' "$SRCDIR"/include/p2popt/internal/*.h)" ""
 sed -n 's/^P2P_API [^(]*\(p2p_[a-z0-9_]*\)(.*/\1/p' "$SRCDIR"/include/p2popt/*/*.h >declared.$$
 check "no function of those headers has the stable version" "$(sed -n 's/@@P2POPT_[0-9]*$//p' symbols.$$ | grep -xFf declared.$$)" ""
-check "p2p_suggest is unstable" "$(grep -c '^p2p_suggest@@P2POPT_UNSTABLE_' symbols.$$)" 1
-check "no stable header and no example includes an unstable or internal one" \
-    "$(grep -rl 'include <p2popt/[a-z]*/' "$SRCDIR"/include/p2popt.h "$SRCDIR"/include/p2popt/*.h "$SRCDIR/examples")" ""
+check "p2p_suggest is internal" "$(grep -c '^p2p_suggest@@P2POPT_INTERNAL_' symbols.$$)" 1
+check "custom methods have the version of the minor release" \
+    "$(grep -c '^p2p_method_register@@P2POPT_UNSTABLE_[0-9]*\.[0-9]*$' symbols.$$)" 1
+check "no stable header includes an unstable or internal one" \
+    "$(grep -l 'include <p2popt/[a-z]*/' "$SRCDIR"/include/p2popt.h "$SRCDIR"/include/p2popt/*.h)" ""
+check "no example includes an internal header" "$(grep -rl 'include <p2popt/internal/' "$SRCDIR/examples")" ""
 imports=$(nm -D --undefined-only "$library" | awk '{ sub(/@.*/, "", $2); print $2 }')
 if echo "$imports" | grep -q '^__asan_'; then
     check "with sanitizers, a false assertion aborts" "$(echo "$imports" | grep -x abort)" abort

@@ -47,10 +47,10 @@ pass_messages(const char *spec, p2p_dtype type, int encodes)
     uint8_t *message;
     size_t cap, len;
 
-    require(p2p_compressor_new(&c, spec, &(p2p_shape){ DIM, type, NODES }) == P2P_OK, spec);
+    require(p2p_compressor_new(&c, spec, &(p2p_vector_shape){ DIM, type, NODES }) == P2P_OK, spec);
     require((message = malloc(cap = p2p_compressor_bound(c))) != NULL, spec);
     for (uint32_t round = 0; round < ROUNDS; round++) {
-        const p2p_env env = { .seed = 7, .node = 2, .round = round, .slot = 1, .scale = 16 };
+        const p2p_message_context env = { .seed = 7, .node = 2, .round = round, .slot = 1, .scale = 16 };
 
         if (encodes) {
             fill(x, round);

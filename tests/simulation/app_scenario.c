@@ -42,13 +42,15 @@ static p2p_status
 start(scenario *self, size_t rank)
 {
     application *p = &self->apps[rank];
-    const p2p_own_loop own = {
-        .size = sizeof own, .x = { &p->x, 1, P2P_F64 }, .g = { &p->g, 1, P2P_F64 }, .smoothness = 1, .convexity = 1
-    };
+    const p2p_loop_config own = { .size = sizeof own,
+                                  .x = { &p->x, 1, P2P_F64 },
+                                  .g = { &p->g, 1, P2P_F64 },
+                                  .smoothness = 1,
+                                  .strong_convexity = 1 };
     const p2p_node_config config = { .size = sizeof config,
                                      .swarm = self->swarm,
                                      .rank = rank,
-                                     .own = &own,
+                                     .loop = &own,
                                      .on_log = cluster_on_log,
                                      .user = &self->cluster };
 

@@ -147,16 +147,16 @@ make_problems(void)
     const double ridge = trial.features & SPARSE ? 1e-4 : 0.5;
     const spring_chain empty = { .dim = trial.dim, .ridge = ridge, .skew = trial.is_vi ? ridge : 0 };
     const p2p_layer layer = { .name = "x", .rows = trial.dim, .cols = 1 };
-    p2p_problem_vt table = { .size = sizeof table,
-                             .layers = &layer,
-                             .layer_count = 1,
-                             .grad = gradient,
-                             .flags = trial.is_vi ? P2P_PROBLEM_GAME : 0 };
+    p2p_problem_definition table = { .size = sizeof table,
+                                     .layers = &layer,
+                                     .layer_count = 1,
+                                     .gradient = gradient,
+                                     .flags = trial.is_vi ? P2P_PROBLEM_GAME : 0 };
     double local[LARGE_DIM];
 
     table.samples = trial.features & SKIPS ? SAMPLES : 0;
     table.start = trial.features & WARM ? start_near_solution : NULL;
-    table.convexity = trial.features & CONVEX ? ridge : 0;
+    table.strong_convexity = trial.features & CONVEX ? ridge : 0;
     trial.mean = empty;
     for (site *s = trial.sites; s < trial.sites + NODES; s++) {
         s->chain = empty;
@@ -169,7 +169,7 @@ make_problems(void)
             trial.mean.load[k] += s->chain.load[k] / NODES;
             trial.mean.stiffness[k] += s->chain.stiffness[k] / NODES;
         }
-        ck_ok(p2p_problem_callback(&s->problem, &table, s, trial.features & F32 ? P2P_F32 : P2P_F64));
+        ck_ok(p2p_problem_new_custom(&s->problem, &table, s, trial.features & F32 ? P2P_F32 : P2P_F64));
     }
     chain_solve(&trial.mean, trial.solution);
     for (size_t rank = 0; rank < NODES; rank++) {
@@ -208,7 +208,7 @@ judge_result(const p2p_report *report)
 }
 
 static void
-on_check(void *user, const p2p_report *report)
+on_model(void *user, const p2p_report *report)
 {
     (void)user;
     judge_result(report);
@@ -247,7 +247,7 @@ start(size_t rank)
                                      .rank = rank,
                                      .problem = trial.sites[rank].problem,
                                      .on_report = on_report,
-                                     .on_check = trial.features & CONTINUOUS ? on_check : NULL,
+                                     .on_model = trial.features & CONTINUOUS ? on_model : NULL,
                                      .on_log = cluster_on_log,
                                      .user = &trial.cluster };
 

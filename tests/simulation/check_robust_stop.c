@@ -30,7 +30,7 @@ on_report(void *user, const p2p_report *report)
     (void)user;
     latest[report->rank].round = report->round;
     latest[report->rank].absent = report->absent;
-    latest[report->rank].value = report->value;
+    latest[report->rank].value = report->local_objective;
     latest[report->rank].accuracy = report->accuracy;
 }
 
@@ -67,7 +67,7 @@ start(size_t rank)
                                      .swarm = swarms[rank],
                                      .rank = rank,
                                      .identity = &keys[rank],
-                                     .values = 1,
+                                     .report_objective = 1,
                                      .on_report = on_report,
                                      .on_log = cluster_on_log,
                                      .user = &sites,

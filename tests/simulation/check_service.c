@@ -751,7 +751,7 @@ START_TEST(only_the_first_member_of_a_seat_is_named_for_other_data)
 }
 END_TEST
 
-/* Node 0 removes the member in seat 2 from within its on_check callback. The two others restart once each. */
+/* Node 0 removes the member in seat 2 from within its on_model callback. The two others restart once each. */
 START_TEST(a_callback_removes_a_member)
 {
     found(3, with_seats);
@@ -795,7 +795,7 @@ start_averaging(cluster *nodes, p2p_swarm *swarm, size_t count)
 {
     for (size_t rank = 0; rank < count; rank++) {
         const p2p_node_config config = {
-            .size = sizeof config, .swarm = swarm, .rank = rank, .on_check = keep_average
+            .size = sizeof config, .swarm = swarm, .rank = rank, .on_model = keep_average
         };
 
         ck_ok(p2p_simulator_node(nodes->simulator, &nodes->node[rank], &config));

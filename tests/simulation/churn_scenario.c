@@ -82,15 +82,17 @@ static p2p_status
 problem_of(void *user, size_t rank, p2p_problem **out)
 {
     churn_run *self = user;
-    p2p_problem_vt table = { .size = sizeof table, .layers = &self->layer, .layer_count = 1, .grad = gradient };
+    p2p_problem_definition table = {
+        .size = sizeof table, .layers = &self->layer, .layer_count = 1, .gradient = gradient
+    };
 
     table.flags = self->kind == GAME ? P2P_PROBLEM_GAME : 0;
     if (self->kind == DECLARED) {
         table.smoothness = 1.75;
-        table.convexity = 1.0 / 22;
+        table.strong_convexity = 1.0 / 22;
     }
     self->sites[rank] = (churn_site){ self, rank, 0 };
-    return p2p_problem_callback(out, &table, &self->sites[rank], P2P_F64);
+    return p2p_problem_new_custom(out, &table, &self->sites[rank], P2P_F64);
 }
 
 static void

@@ -48,14 +48,17 @@ static p2p_status
 start(scenario *self, size_t rank)
 {
     static const p2p_layer layer = { .name = "x", .rows = 1, .cols = 1 };
-    const p2p_problem_vt table = {
-        .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = gradient, .smoothness = 1, .convexity = 1
-    };
+    const p2p_problem_definition table = { .size = sizeof table,
+                                           .layers = &layer,
+                                           .layer_count = 1,
+                                           .gradient = gradient,
+                                           .smoothness = 1,
+                                           .strong_convexity = 1 };
     p2p_node_config config = {
         .size = sizeof config, .swarm = self->swarm, .rank = rank, .on_log = cluster_on_log, .user = &self->cluster
     };
     sensor *s = &self->sensors[rank];
-    const p2p_status st = p2p_problem_callback(&s->problem, &table, s, P2P_F64);
+    const p2p_status st = p2p_problem_new_custom(&s->problem, &table, s, P2P_F64);
 
     s->start_at = INFINITY;
     config.problem = s->problem;

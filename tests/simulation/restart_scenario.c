@@ -5,7 +5,7 @@
 #include "random_choice.h"
 #include "scratch_folder.h"
 
-#include <p2popt/local.h>
+#include <p2popt/coupled.h>
 #include <stdio.h>
 #include <sys/param.h>
 
@@ -89,24 +89,24 @@ problem_of(void *user, size_t rank, p2p_problem **out)
     static const double share[DIM] = { 1, 4, 1.5, 0.5 };
     restart_run *self = user;
     restart_site *site = &self->sites[rank];
-    const p2p_copy copy = { .entry = 0, .node = rank - 1, .source = 1 };
-    const p2p_local_vt budgets = {
-        .size = sizeof budgets, .dim = DIM, .budgets = DIM, .share = share, .solve = solve
+    const p2p_consensus_constraint copy = { .entry = 0, .node = rank - 1, .source = 1 };
+    const p2p_coupled_definition budgets = {
+        .size = sizeof budgets, .dim = DIM, .budgets = DIM, .budget_shares = share, .solve = solve
     };
-    const p2p_local_vt copies = {
-        .size = sizeof copies, .dim = DIM, .shared = 2, .copies = &copy, .copy_count = rank > 0, .solve = solve
+    const p2p_coupled_definition copies = {
+        .size = sizeof copies, .dim = DIM, .shared_count = 2, .copies = &copy, .copy_count = rank > 0, .solve = solve
     };
-    p2p_problem_vt table = { .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = gradient };
+    p2p_problem_definition table = { .size = sizeof table, .layers = &layer, .layer_count = 1, .gradient = gradient };
 
     *site = (restart_site){ .rank = rank, .is_game = self->kind == GAME };
     if (self->kind >= BUDGETS)
-        return p2p_problem_local(out, self->kind == BUDGETS ? &budgets : &copies, site);
+        return p2p_problem_new_coupled(out, self->kind == BUDGETS ? &budgets : &copies, site);
     table.flags = self->kind == GAME ? P2P_PROBLEM_GAME : 0;
     if (self->kind == DECLARED) {
         table.smoothness = 1.75;
-        table.convexity = 0.1;
+        table.strong_convexity = 0.1;
     }
-    return p2p_problem_callback(out, &table, site, P2P_F64);
+    return p2p_problem_new_custom(out, &table, site, P2P_F64);
 }
 
 /* A node that restarts during the last check of a coupled problem has lost its part of the plan, and only stops. */

@@ -4,6 +4,7 @@
 #include "core/swarm/seats.h"
 
 #include <p2popt/internal/swarm_details.h>
+#include <p2popt/unstable/invitation.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -37,7 +38,7 @@ fits_some_tables(const service_site *s, unsigned members, size_t rank, const sit
 }
 
 static void
-on_check(void *user, const p2p_report *report)
+on_model(void *user, const p2p_report *report)
 {
     service_site *s = user;
     service *self = s->service;
@@ -201,7 +202,7 @@ start(service *self, size_t rank)
                                      .swarm = s->swarm,
                                      .rank = rank,
                                      .on_log = on_log,
-                                     .on_check = on_check,
+                                     .on_model = on_model,
                                      .on_round = on_round,
                                      .user = s,
                                      .details = &s->details,
@@ -266,12 +267,12 @@ p2p_status
 service_add(service *self, size_t *seat)
 {
     p2p_identity identity;
-    p2p_card card;
+    p2p_peer card;
 
     P2P_TRY(p2p_identity_new(&identity));
     P2P_TRY(p2pi_card_make(&card, NULL, "nat", &identity));
     P2P_TRY(p2p_swarm_fill_seat(self->signer, &self->admitter, &card, seat));
-    P2P_TRY(p2p_node_admit(self->cluster.node[0], self->signer));
+    P2P_TRY(p2p_node_update_members(self->cluster.node[0], self->signer));
     P2P_TRY(service_kill(self, 1u << *seat, 0));
     return make_site(self, *seat);
 }
@@ -279,8 +280,8 @@ service_add(service *self, size_t *seat)
 p2p_status
 service_remove(service *self, size_t seat)
 {
-    P2P_TRY(p2p_swarm_empty_seat(self->signer, &self->admitter, seat));
-    return p2p_node_admit(self->cluster.node[0], self->signer);
+    P2P_TRY(p2p_swarm_remove_member(self->signer, &self->admitter, seat));
+    return p2p_node_update_members(self->cluster.node[0], self->signer);
 }
 
 p2p_status

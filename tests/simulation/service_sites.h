@@ -43,7 +43,7 @@ struct service {
     bool skips_solver; /* a site reads more than TABLES_KEPT tables during a check */
     size_t restarts;   /* within a process */
     size_t quarantines;
-    size_t unwanted;  /* a seat that node 0 empties in its next on_check; 0: none */
+    size_t unwanted;  /* a seat that node 0 empties in its next on_model; 0: none */
     bool has_stalled; /* according to a verdict */
     p2p_identity admitter;
     p2p_swarm *signer; /* the configuration with all peer records */

@@ -47,16 +47,16 @@ problem_of(void *user, size_t rank, p2p_problem **out)
 {
     static const p2p_layer layer = { .name = "x", .rows = SLOW_DIM, .cols = 1 };
     slow_network *self = user;
-    const p2p_problem_vt table = { .size = sizeof table,
-                                   .layers = &layer,
-                                   .layer_count = 1,
-                                   .grad = gradient,
-                                   .flags = self->problem == SLOW_VI ? P2P_PROBLEM_GAME : 0 };
+    const p2p_problem_definition table = { .size = sizeof table,
+                                           .layers = &layer,
+                                           .layer_count = 1,
+                                           .gradient = gradient,
+                                           .flags = self->problem == SLOW_VI ? P2P_PROBLEM_GAME : 0 };
 
     self->sites[rank] = (slow_site){ .rank = rank,
                                      .problem = self->problem,
                                      .noise = p2p_random_open(1, (uint32_t)rank, 1, P2P_STREAM_CHANNEL) };
-    return p2p_problem_callback(out, &table, &self->sites[rank], P2P_F64);
+    return p2p_problem_new_custom(out, &table, &self->sites[rank], P2P_F64);
 }
 
 static double

@@ -200,7 +200,7 @@ lists_checked_sites(const scenario *self, const site *s)
 {
     const p2p_report *r = &s->last;
 
-    return r->checked + r->missing_count == self->cluster.count && r->verdict->missing_count == r->missing_count &&
+    return r->included + r->missing_count == self->cluster.count && r->verdict->missing_count == r->missing_count &&
            r->verdict->outcome == (r->missing_count > 0 ? P2P_PARTIAL : P2P_CONVERGED);
 }
 
@@ -215,7 +215,7 @@ finish(scenario *self, site *s, const p2p_event *event)
     else if (event->end != P2P_END_TOLERANCE && self->must_reach && !s->disturbed)
         st = p2p_fail(P2P_EPROTO, "it ends in round %u without the tolerance: %s", event->round, event->error.text);
     else if (event->end == P2P_END_TOLERANCE && !lists_checked_sites(self, s))
-        st = p2p_fail(P2P_EPROTO, "its verdict does not list the %zu sites of its check", s->last.checked);
+        st = p2p_fail(P2P_EPROTO, "its verdict does not list the %zu sites of its check", s->last.included);
     else if (s->has_rounds)
         st = check_model(self, s);
     self->is_intact &= event->end == P2P_END_TOLERANCE;

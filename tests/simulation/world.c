@@ -2,7 +2,7 @@
 #include "world.h"
 
 #include <math.h>
-#include <p2popt/local.h>
+#include <p2popt/coupled.h>
 #include <p2popt/random.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -53,28 +53,28 @@ problem_of(void *user, size_t site, p2p_problem **out)
 {
     struct site_data *data = &((world *)user)->data[site];
     double rows[DIM][DIM] = { { 0 } }, labels[DIM];
-    const p2p_local_vt local = {
+    const p2p_coupled_definition local = {
         .size = sizeof local, .dim = DIM, .budgets = DIM, .equalities = DIM, .solve = solve
     };
     const recipe *r = &((world *)user)->recipe;
     static const p2p_layer layer = { .name = "x", .rows = DIM, .cols = 1, .offset = 0, .flags = 0 };
-    const p2p_problem_vt hidden = { .size = sizeof hidden,
-                                    .layers = &layer,
-                                    .layer_count = 1,
-                                    .grad = gradient,
-                                    .smoothness = r->hides == HIDES_MU ? 2 : 0 };
+    const p2p_problem_definition hidden = { .size = sizeof hidden,
+                                            .layers = &layer,
+                                            .layer_count = 1,
+                                            .gradient = gradient,
+                                            .smoothness = r->hides == HIDES_MU ? 2 : 0 };
     p2p_status st;
 
     if (is_local(r))
-        return p2p_problem_local(out, &local, data);
+        return p2p_problem_new_coupled(out, &local, data);
     if (r->hides != HIDES_NOTHING)
-        return p2p_problem_callback(out, &hidden, data, P2P_F64);
+        return p2p_problem_new_custom(out, &hidden, data, P2P_F64);
     for (size_t k = 0; k < DIM; k++) {
         rows[k][k] = sqrt(DIM * (data->curvature[k] - 1));
         labels[k] = DIM * data->curvature[k] * data->centre[k] / rows[k][k];
     }
     st = p2p_data_from_dense(&data->rows, DIM, DIM, (double *)rows, labels);
-    return st == P2P_OK ? p2p_problem_new(out, "ridge:lambda=1", data->rows, P2P_F64, site, SITES, 1) : st;
+    return st == P2P_OK ? p2p_problem_new_builtin(out, "ridge:lambda=1", data->rows, P2P_F64, site, SITES, 1) : st;
 }
 
 /*

@@ -39,7 +39,8 @@ START_TEST(a_compressor_with_a_decomposition_needs_lapack)
 {
     p2p_compressor *compressor;
 
-    ck_left_out(p2p_compressor_new(&compressor, decompositions[_i], &(p2p_shape){ 900, P2P_F64, 2 }), "--with-blas");
+    ck_left_out(p2p_compressor_new(&compressor, decompositions[_i], &(p2p_vector_shape){ 900, P2P_F64, 2 }),
+                "--with-blas");
     ck_assert_ptr_null(compressor);
 }
 END_TEST
@@ -95,8 +96,8 @@ END_TEST
 START_TEST(a_site_does_not_start_without_its_sent_log)
 {
     p2p_node_config config = { .size = sizeof config,
-                               .table = &(p2p_table_config){ .size = sizeof(p2p_table_config),
-                                                             .sent_log = "sent.jsonl" } };
+                               .data =
+                                   &(p2p_data_config){ .size = sizeof(p2p_data_config), .audit_log = "sent.jsonl" } };
     p2p_node *node;
 
     write_text("table.csv", table);
@@ -118,7 +119,8 @@ START_TEST(a_configuration_is_not_parsed)
     write_text("swarm.yaml", "method: cold\n");
     ck_left_out(p2p_swarm_read(&swarm, "swarm.yaml"), "--with-yaml");
     ck_left_out(p2p_swarm_from_text(&swarm, "text", "method: cold\n"), "--with-yaml");
-    ck_left_out(p2p_swarm_join(&swarm, "ticket", &(p2p_meeting){ .size = sizeof(p2p_meeting) }), "--with-yaml");
+    ck_left_out(p2p_swarm_join(&swarm, "ticket", &(p2p_invitation_config){ .size = sizeof(p2p_invitation_config) }),
+                "--with-yaml");
     ck_assert_ptr_null(swarm);
 }
 END_TEST

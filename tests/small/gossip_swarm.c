@@ -52,17 +52,17 @@ static p2p_status
 chain_new(p2p_problem **out, size_t nodes, size_t rank)
 {
     const p2p_layer layer = { .name = "x", .rows = chain.dim, .cols = 1 };
-    const p2p_problem_vt table = {
+    const p2p_problem_definition table = {
         .size = sizeof table,
         .layers = &layer,
         .layer_count = 1,
         .flags = chain.is_vi ? P2P_PROBLEM_GAME : 0,
-        .grad = chain_operator,
+        .gradient = chain_operator,
     };
 
     chain.nodes = nodes;
     chain.rank = rank;
-    return p2p_problem_callback(out, &table, NULL, P2P_F64);
+    return p2p_problem_new_custom(out, &table, NULL, P2P_F64);
 }
 
 static p2p_status

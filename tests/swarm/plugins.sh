@@ -14,7 +14,7 @@ build() { # NAME ARGUMENT...
 }
 # Build the example after editing it with a sed script.
 variant() { sed "$2" "$SRCDIR/examples/plugin.c" >"$1.c" && build "$1" "$1.c"; } # NAME SCRIPT
-from_text() { printf '#include <p2popt/extension.h>\n%s\n' "$2" >"$1.c" && build "$1" "$1.c"; }
+from_text() { printf '#include <p2popt/extension.h>\n#include <p2popt/unstable/method.h>\n%s\n' "$2" >"$1.c" && build "$1" "$1.c"; }
 fails() { # STATUS TEXT COMMAND...
     expected=$1 text=$2
     shift 2
@@ -62,7 +62,7 @@ sweeps() {
         is "$(grep -c 'ef21	rounds	20	0\.' methods.tsv)" 2 rows
 }
 check "sweep passes it on, and records it" sweeps
-check "a changed plug-in builds" variant changed 's/p2p_auto_step(m, 0.5/p2p_auto_step(m, 0.4/'
+check "a changed plug-in builds" variant changed 's/p2p_method_auto_step(m, 0.5/p2p_method_auto_step(m, 0.4/'
 mkdir other && cp changed.so other/plugin.so
 check "sweep does not complete the table of another build" fails 2 "different settings" sweep --plugin other/plugin.so
 # This plug-in changes its own modification time when it is loaded.

@@ -17,28 +17,31 @@ typedef struct {
 
 /* The problem returns this node's part of the table in place of a gradient. */
 static p2p_status
-poll_start(void *instance, p2p_context *m)
+poll_start(void *instance, p2p_method_context *m)
 {
     poll_method *self = instance;
 
-    P2P_TRY(p2p_open(m, &self->told,
-                     &(p2p_collective_config){
-                         .name = "told", .memory = P2P_REFERENCE, .rate = 1, .gain = 1, .flags = P2P_BY_RULE }));
+    P2P_TRY(p2p_collective_open(m, &self->told,
+                                &(p2p_collective_config){ .name = "told",
+                                                          .memory = P2P_MEMORY_REFERENCE,
+                                                          .rate = 1,
+                                                          .gain = 1,
+                                                          .flags = P2P_COLLECTIVE_AGGREGATED }));
     P2P_TRY(p2p_problem_grad(m->problem, p2p_view_of(m->x), NULL, 0, m->g));
     p2p_vec_copy(m->x, p2p_view_of(m->g));
     return P2P_OK;
 }
 
 static p2p_status
-poll_send(void *instance, p2p_context *m)
+poll_send(void *instance, p2p_method_context *m)
 {
-    return p2p_send(m, ((poll_method *)instance)->told, p2p_view_of(m->x));
+    return p2p_collective_send(m, ((poll_method *)instance)->told, p2p_view_of(m->x));
 }
 
 static p2p_status
-poll_receive(void *instance, p2p_context *m)
+poll_receive(void *instance, p2p_method_context *m)
 {
-    return p2p_receive(m, ((poll_method *)instance)->told, m->x);
+    return p2p_collective_receive(m, ((poll_method *)instance)->told, m->x);
 }
 
 static const p2p_option poll_options[] = { { "question", P2P_OPT_TEXT, "", NULL, NULL, "parameters of the poll",
@@ -88,14 +91,14 @@ static const p2p_option union_options[] = { { "most", P2P_OPT_INT, "65536", "1",
                                               offsetof(union_param, most) },
                                             { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 } };
 
-static const p2p_aggregator_vt union_table = {
-    .size = sizeof(p2p_aggregator_vt),
+static const p2p_aggregator_definition union_table = {
+    .size = sizeof(p2p_aggregator_definition),
     .entry = { .name = "union",
                .help = "copies a neighbour's answers",
                .source = NULL,
                .options = union_options,
                .param_size = sizeof(union_param) },
-    .least = 1,
+    .extra_vectors = 1,
     .breakdown = "0",
     .apply = union_apply,
 };
@@ -140,10 +143,12 @@ problem_of(void *user, size_t rank, p2p_problem **out)
 {
     polling *self = user;
     const p2p_layer table = { .name = "answers", .rows = self->poll->users, .cols = 1, .offset = 0, .flags = 0 };
-    const p2p_problem_vt vt = { .size = sizeof vt, .layers = &table, .layer_count = 1, .grad = own_answers };
+    const p2p_problem_definition vt = {
+        .size = sizeof vt, .layers = &table, .layer_count = 1, .gradient = own_answers
+    };
 
     self->voters[rank] = (voter){ self->poll, rank };
-    return p2p_problem_callback(out, &vt, &self->voters[rank], P2P_F32);
+    return p2p_problem_new_custom(out, &vt, &self->voters[rank], P2P_F32);
 }
 
 static void

@@ -209,9 +209,9 @@ settle(planning *p)
 static step_pattern
 pattern_of(const planning *p, unsigned traits)
 {
-    if (p->pattern == STEP_HUB && (traits & P2P_REDUCIBLE) && !p->profile.job.together)
+    if (p->pattern == STEP_HUB && (traits & P2P_COMPRESSOR_REDUCIBLE) && !p->profile.job.together)
         return STEP_ADDING_HUB;
-    return p->pattern == STEP_ALL_REDUCE && !(traits & P2P_REDUCIBLE) ? STEP_ALL_GATHER : p->pattern;
+    return p->pattern == STEP_ALL_REDUCE && !(traits & P2P_COMPRESSOR_REDUCIBLE) ? STEP_ALL_GATHER : p->pattern;
 }
 
 static double
@@ -229,8 +229,8 @@ open_costs(planning *p)
 {
     const step_job *job = &p->profile.job;
     const bool parts = job->count > 1 || !job->together;
-    const p2p_shape shape = { (size_t)fmin(entries_of(job), parts ? 1e6 : INFINITY), (p2p_dtype)p->type,
-                              p->net.nodes };
+    const p2p_vector_shape shape = { (size_t)fmin(entries_of(job), parts ? 1e6 : INFINITY), (p2p_dtype)p->type,
+                                     p->net.nodes };
 
     if (p->costs != NULL)
         P2P_TRY(device_read(&p->device, p->costs, p->net.entry));

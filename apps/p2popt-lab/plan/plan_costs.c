@@ -17,7 +17,7 @@ static p2p_status
 time_message(sample *s, const costs_bench *bench, p2p_compressor *c, size_t dim, uint8_t *buf)
 {
     const p2p_view x = { bench->x.data, dim, bench->x.type };
-    p2p_env env = { .seed = 1, .scale = p2p_vec_norminf(x) };
+    p2p_message_context env = { .seed = 1, .scale = p2p_vec_norminf(x) };
     plan_timing encode = { 0 }, decode = { 0 };
     size_t len = 0;
     p2p_status st;
@@ -38,7 +38,7 @@ time_message(sample *s, const costs_bench *bench, p2p_compressor *c, size_t dim,
 static p2p_status
 take_sample(sample *s, unsigned *traits, const costs_bench *bench, const char *spec, size_t dim)
 {
-    const p2p_shape shape = { dim, bench->x.type, bench->nodes };
+    const p2p_vector_shape shape = { dim, bench->x.type, bench->nodes };
     p2p_compressor *c = NULL;
     uint8_t *buf = NULL;
     p2p_status st = p2p_compressor_new(&c, spec, &shape);
@@ -98,7 +98,7 @@ farthest(const step_cost *line, const sample *s, size_t count)
 }
 
 p2p_status
-costs_open(costs_bench *out, const p2p_shape *shape, bool parts, bool timed)
+costs_open(costs_bench *out, const p2p_vector_shape *shape, bool parts, bool timed)
 {
     p2p_random random = p2p_random_open(1, 0, 0, P2P_STREAM_INIT);
     const p2p_vec x = { calloc(shape->dim, p2p_dtype_size(shape->type)), shape->dim, shape->type };

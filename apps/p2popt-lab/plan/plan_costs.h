@@ -23,7 +23,7 @@ typedef struct {
  *         size.
  * @param timed if false, only bytes are counted, and all times are 0.
  */
-p2p_status costs_open(costs_bench *out, const p2p_shape *shape, bool parts, bool timed);
+p2p_status costs_open(costs_bench *out, const p2p_vector_shape *shape, bool parts, bool timed);
 void costs_close(costs_bench *self);
 
 /**

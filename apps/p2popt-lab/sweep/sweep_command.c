@@ -141,7 +141,7 @@ take(sweep *s, p2p_swarm *checked, int opt)
 
 /* The dimension of the problem, at its first values. */
 static p2p_status
-find_shape(sweep *s, p2p_shape *shape)
+find_shape(sweep *s, p2p_vector_shape *shape)
 {
     const setting *problem = find_setting(s, "problem"), *data = find_setting(s, "data"),
                   *nodes = find_setting(s, "nodes"), *type = find_setting(s, "dtype");
@@ -152,7 +152,8 @@ find_shape(sweep *s, p2p_shape *shape)
     shape->type = type != NULL && strcmp(type->value[0], "f32") == 0 ? P2P_F32 : P2P_F64;
     shape->nodes = nodes != NULL ? strtoull(nodes->value[0], NULL, 10) : 1;
     if (st == P2P_OK)
-        st = p2p_problem_new(&p, problem != NULL ? problem->value[0] : "quadratic", rows, shape->type, 0, 1, 1);
+        st = p2p_problem_new_builtin(&p, problem != NULL ? problem->value[0] : "quadratic", rows, shape->type, 0, 1,
+                                     1);
     if (st == P2P_OK)
         shape->dim = p2p_problem_dim(p);
     p2p_problem_destroy(&p);
@@ -161,7 +162,7 @@ find_shape(sweep *s, p2p_shape *shape)
 }
 
 static p2p_status
-add_ratio(setting *to, const char *name, double ratio, const p2p_shape *shape)
+add_ratio(setting *to, const char *name, double ratio, const p2p_vector_shape *shape)
 {
     char spec[RATIO_TEXT], why[RATIO_TEXT], asked[RATIO_TEXT];
 
@@ -182,7 +183,7 @@ static p2p_status
 expand_ratios(sweep *s)
 {
     setting *compressors = find_setting(s, "compressor"), given;
-    p2p_shape shape;
+    p2p_vector_shape shape;
 
     if (s->ratios == 0)
         return P2P_OK;

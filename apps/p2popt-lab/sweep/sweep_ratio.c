@@ -8,7 +8,7 @@
 
 typedef struct {
     const char *name, *key;
-    p2p_shape shape;
+    p2p_vector_shape shape;
     p2p_vec x;
 } ratio_search;
 
@@ -17,7 +17,7 @@ static const p2p_option *
 size_option(const char *name)
 {
     static const char *const keys[] = { "k", "bits", "levels" };
-    const p2p_entry *entry;
+    const p2p_component_info *entry;
 
     for (size_t i = 0; (entry = p2p_family_entry(P2P_FAMILY_COMPRESSOR, i)) != NULL; i++)
         if (strcmp(entry->name, name) == 0)
@@ -39,7 +39,7 @@ ratio_can_change(const char *name)
 static p2p_status
 measure(const ratio_search *s, double value, char spec[RATIO_TEXT], double *ratio)
 {
-    const p2p_env env = { .seed = 1, .scale = p2p_vec_norminf(p2p_view_of(s->x)) };
+    const p2p_message_context env = { .seed = 1, .scale = p2p_vec_norminf(p2p_view_of(s->x)) };
     p2p_compressor *c;
     uint8_t *buf;
     size_t len = 0;
@@ -98,7 +98,7 @@ make_vector(ratio_search *s)
 }
 
 p2p_status
-ratio_spec(const char *name, double ratio, const p2p_shape *shape, char spec[RATIO_TEXT], char why[RATIO_TEXT])
+ratio_spec(const char *name, double ratio, const p2p_vector_shape *shape, char spec[RATIO_TEXT], char why[RATIO_TEXT])
 {
     const p2p_option *o = size_option(name);
     ratio_search s = { .name = name, .key = o->key, .shape = *shape };

@@ -20,7 +20,7 @@ bool ratio_can_change(const char *name);
  * @param spec  receives "topk:k=0.34%"; "" if it cannot be so short, and why then tells how short it can be.
  * @return P2P_OK in both cases; P2P_ENOMEM.
  */
-p2p_status ratio_spec(const char *name, double ratio, const p2p_shape *shape, char spec[RATIO_TEXT],
+p2p_status ratio_spec(const char *name, double ratio, const p2p_vector_shape *shape, char spec[RATIO_TEXT],
                       char why[RATIO_TEXT]);
 
 #endif

@@ -70,7 +70,7 @@ takes_scale(const compress_measurements *f, size_t count)
 
     for (size_t i = 0; i < count; i++)
         traits |= f[i].constants.traits;
-    return (traits & (P2P_ABSOLUTE | P2P_ADDITIVE)) != 0;
+    return (traits & (P2P_COMPRESSOR_ABSOLUTE | P2P_COMPRESSOR_ADDITIVE)) != 0;
 }
 
 static int
@@ -109,16 +109,16 @@ measure(const codec_args *a, p2p_view x, char **specs, size_t count)
 static p2p_status
 open_compressor(p2p_compressor **out, const codec_args *a, size_t dim, p2p_dtype type)
 {
-    p2p_shape shape = { dim, type, a->setting.nodes };
+    p2p_vector_shape shape = { dim, type, a->setting.nodes };
 
     return p2p_compressor_new(out, a->spec, &shape);
 }
 
 /* Encoders and decoders must agree on a scale that does not travel: here it is 1 unless given. */
-static p2p_env
+static p2p_message_context
 env_of(const codec_args *a)
 {
-    p2p_env env = a->setting.env;
+    p2p_message_context env = a->setting.env;
 
     env.scale = env.scale == 0 ? 1 : env.scale;
     return env;
@@ -127,7 +127,7 @@ env_of(const codec_args *a)
 static p2p_status
 write_frame(p2p_compressor *c, const codec_args *a, p2p_view x)
 {
-    const p2p_env env = env_of(a);
+    const p2p_message_context env = env_of(a);
     size_t cap = p2p_compressor_bound(c) + p2p_compressor_frame_extra(c), len, frame_len;
     uint8_t *lean = malloc(cap), *frame = malloc(cap);
     p2p_status st = P2P_OK;
@@ -164,7 +164,7 @@ encode(const codec_args *a, p2p_view x)
 static p2p_status
 write_vector(p2p_compressor *c, const codec_args *a, const uint8_t *frame, size_t len, size_t dim, p2p_dtype type)
 {
-    const p2p_env env = env_of(a);
+    const p2p_message_context env = env_of(a);
     p2p_array y = { .data = malloc(dim * p2p_dtype_size(type)), .rows = dim, .cols = 1, .axes = 1, .type = type };
     uint8_t *lean = malloc(len);
     size_t lean_len;

@@ -20,7 +20,7 @@ typedef struct {
     double *mean; /* of decoded entries */
     uint8_t *lean, *frame;
     size_t cap, len;
-    p2p_env env;
+    p2p_message_context env;
 } session;
 
 static double
@@ -49,7 +49,7 @@ close_session(session *s)
 static p2p_status
 open_session(session *s, const char *spec, p2p_view x, const compress_setting *setting)
 {
-    p2p_shape shape = { x.dim, x.type, setting->nodes };
+    p2p_vector_shape shape = { x.dim, x.type, setting->nodes };
 
     memset(s, 0, sizeof *s);
     s->x = x;
@@ -118,13 +118,13 @@ allowed_error(const session *s, const p2p_compressor_constants *k)
 {
     double allowed = INFINITY;
 
-    if (k->traits & P2P_STATEFUL)
+    if (k->traits & P2P_COMPRESSOR_STATEFUL)
         return NAN;
-    if (k->traits & P2P_UNBIASED)
+    if (k->traits & P2P_COMPRESSOR_UNBIASED)
         allowed = fmin(allowed, k->omega);
-    if (k->traits & P2P_CONTRACTIVE)
+    if (k->traits & P2P_COMPRESSOR_CONTRACTIVE)
         allowed = fmin(allowed, 1 - k->delta);
-    if ((k->traits & P2P_ABSOLUTE) && p2p_vec_norminf(s->x) <= k->range * s->env.scale)
+    if ((k->traits & P2P_COMPRESSOR_ABSOLUTE) && p2p_vec_norminf(s->x) <= k->range * s->env.scale)
         allowed = fmin(allowed, k->error2 * square(s->env.scale / size_of(p2p_vec_norm2(s->x))));
     return isinf(allowed) ? NAN : allowed;
 }
@@ -134,7 +134,7 @@ allowed_error(const session *s, const p2p_compressor_constants *k)
 static double
 bits_bound(const compress_measurements *f, size_t dim)
 {
-    double a = f->constants.traits & P2P_UNBIASED ? f->error / (1 + f->error) : f->error;
+    double a = f->constants.traits & P2P_COMPRESSOR_UNBIASED ? f->error / (1 + f->error) : f->error;
 
     return a > 0 && a < 1 ? 0.5 * (double)dim * log2(1 / a) : NAN;
 }
@@ -153,8 +153,8 @@ best_scaling(const compress_measurements *f, double variance)
 static p2p_status
 measure_errors(session *s, compress_measurements *f, const compress_setting *setting)
 {
-    const bool stateful = (f->constants.traits & P2P_STATEFUL) != 0;
-    const bool repeats = stateful || (f->constants.traits & (P2P_RANDOM | P2P_SHARED)) != 0;
+    const bool stateful = (f->constants.traits & P2P_COMPRESSOR_STATEFUL) != 0;
+    const bool repeats = stateful || (f->constants.traits & (P2P_COMPRESSOR_RANDOM | P2P_COMPRESSOR_SHARED)) != 0;
     double squares = 0, variance = 0, norm = size_of(p2p_vec_norm2(s->x));
 
     f->draws = repeats ? setting->draws : 1;
@@ -174,9 +174,10 @@ measure_errors(session *s, compress_measurements *f, const compress_setting *set
     }
     f->bias = sqrt(f->bias);
     f->scaling = stateful || (repeats && f->draws < 2) ? NAN : best_scaling(f, variance);
-    f->bias_allowed = (f->constants.traits & (P2P_UNBIASED | P2P_STATEFUL)) == P2P_UNBIASED
-                          ? 5 * sqrt(fmax(0, variance) / (double)f->draws)
-                          : NAN;
+    f->bias_allowed =
+        (f->constants.traits & (P2P_COMPRESSOR_UNBIASED | P2P_COMPRESSOR_STATEFUL)) == P2P_COMPRESSOR_UNBIASED
+            ? 5 * sqrt(fmax(0, variance) / (double)f->draws)
+            : NAN;
     f->longest = p2p_compressor_bound(s->compressor);
     f->bits_bound = bits_bound(f, s->x.dim);
     return P2P_OK;

@@ -5,9 +5,9 @@
 #include <p2popt/internal/all.h>
 
 typedef struct {
-    size_t draws;   /* messages of a random compressor, or one with memory; others need one */
-    double seconds; /* of each timing; 0: no timing */
-    p2p_env env;    /* of the first message; the round counts up. scale 0: the largest |x_i| */
+    size_t draws;            /* messages of a random compressor, or one with memory; others need one */
+    double seconds;          /* of each timing; 0: no timing */
+    p2p_message_context env; /* of the first message; the round counts up. scale 0: the largest |x_i| */
     size_t nodes;
 } compress_setting;
 

@@ -79,7 +79,8 @@ from_problem(p2p_array *out, const compress_source *source)
     p2p_status st = source->data != NULL ? p2p_data_read(&data, source->data, &shard) : P2P_OK;
 
     if (st == P2P_OK)
-        st = p2p_problem_new(&problem, source->problem, data, type, source->node, source->nodes, source->seed);
+        st =
+            p2p_problem_new_builtin(&problem, source->problem, data, type, source->node, source->nodes, source->seed);
     if (st == P2P_OK)
         st = first_gradient(out, problem);
     p2p_problem_destroy(&problem);

@@ -20,12 +20,12 @@ compressor_class_text(const p2p_compressor_constants *k, bool numbers, char *tex
     static const struct {
         unsigned trait;
         const char *word;
-    } words[] = { { P2P_UNBIASED, "unbiased" },       { P2P_CONTRACTIVE, "contractive" },
-                  { P2P_ABSOLUTE, "absolute" },       { P2P_LOSSLESS, "lossless" },
-                  { P2P_LINEAR, "linear" },           { P2P_ADDITIVE, "additive" },
-                  { P2P_REDUCIBLE, "all-reducible" }, { P2P_SPARSE, "sparse" },
-                  { P2P_SHARED, "shared" },           { P2P_RANDOM, "random" },
-                  { P2P_CORRELATED, "correlated" },   { P2P_STATEFUL, "with memory" } };
+    } words[] = { { P2P_COMPRESSOR_UNBIASED, "unbiased" },       { P2P_COMPRESSOR_CONTRACTIVE, "contractive" },
+                  { P2P_COMPRESSOR_ABSOLUTE, "absolute" },       { P2P_COMPRESSOR_LOSSLESS, "lossless" },
+                  { P2P_COMPRESSOR_LINEAR, "linear" },           { P2P_COMPRESSOR_ADDITIVE, "additive" },
+                  { P2P_COMPRESSOR_REDUCIBLE, "all-reducible" }, { P2P_COMPRESSOR_SPARSE, "sparse" },
+                  { P2P_COMPRESSOR_SHARED, "shared" },           { P2P_COMPRESSOR_RANDOM, "random" },
+                  { P2P_COMPRESSOR_CORRELATED, "correlated" },   { P2P_COMPRESSOR_STATEFUL, "with memory" } };
 
     text[0] = '\0';
     for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
@@ -34,11 +34,11 @@ compressor_class_text(const p2p_compressor_constants *k, bool numbers, char *tex
         if (!(k->traits & words[i].trait))
             continue;
         snprintf(word, sizeof word, "%s", words[i].word);
-        if (numbers && words[i].trait == P2P_UNBIASED)
+        if (numbers && words[i].trait == P2P_COMPRESSOR_UNBIASED)
             snprintf(word, sizeof word, "unbiased (omega %.3g)", k->omega);
-        if (numbers && words[i].trait == P2P_CONTRACTIVE)
+        if (numbers && words[i].trait == P2P_COMPRESSOR_CONTRACTIVE)
             snprintf(word, sizeof word, "contractive (delta %.*g)", NEAR_ONE(k->delta));
-        if (numbers && words[i].trait == P2P_ABSOLUTE)
+        if (numbers && words[i].trait == P2P_COMPRESSOR_ABSOLUTE)
             snprintf(word, sizeof word, "absolute (error %.3g s^2 if |x| <= %.3g s)", k->error2, k->range);
         add(text, cap, word);
     }
@@ -50,7 +50,7 @@ void
 compressor_class_of_entry(const char *name, char *text, size_t cap)
 {
     static const char *const forms[] = { "%s", "%s(topk)", "%s(randk)", "%s(topk,randk)" };
-    const p2p_shape shape = { 1000, P2P_F64, 1 };
+    const p2p_vector_shape shape = { 1000, P2P_F64, 1 };
     char spec[128];
     p2p_compressor *c;
 

@@ -66,7 +66,7 @@ offer_spec(p2p_family family)
 {
     const size_t begin = kept;
     const char *spec = typed + kept, *colon = strchr(spec, ':'), *comma = strrchr(spec, ',');
-    const p2p_entry *entry;
+    const p2p_component_info *entry;
 
     for (size_t i = 0; (entry = p2p_family_entry(family, i)) != NULL; i++)
         if (colon == NULL) {

@@ -106,7 +106,7 @@ has_one_solution(const p2p_objective *f)
 
     if (local_objective_is_game(f))
         return !(p2p_problem_flags(parts[0]) & P2P_PROBLEM_PROX);
-    if (p2p_problem_flags(parts[0]) & P2P_PROBLEM_STRICT)
+    if (p2p_problem_flags(parts[0]) & P2P_PROBLEM_STRICTLY_CONVEX)
         return true;
     for (size_t i = 0; i < count; i++) {
         double smoothness, convexity;
@@ -159,7 +159,7 @@ static p2p_status
 solve_on_request(p2p_objective *f)
 {
     const p2p_problem *first = local_objective_first(f);
-    const unsigned unsuitable = P2P_PROBLEM_NONCONVEX | P2P_PROBLEM_NETWORK;
+    const unsigned unsuitable = P2P_PROBLEM_NONCONVEX | P2P_PROBLEM_NEURAL_NETWORK;
 
     if (local_objective_is_game(f) ? !has_one_solution(f) : (p2p_problem_flags(first) & unsuitable) != 0)
         return p2p_fail(P2P_EINVAL,

@@ -88,11 +88,11 @@ option_successor(const char *command_name, const char *name)
  */
 static const char *const settings[][2] = {
     { "`allow_missing`", "--allow-missing" },
-    { "`allow_unmasked`", "--allow-disclosure" },
+    { "`allow_disclosure`", "--allow-disclosure" },
     { "`host`", "--host" },
     { "`limits`", "--limits" },
     { "`listen`", "--listen" },
-    { "`p2p_swarm_empty_seat`", "p2popt admit --remove" },
+    { "`p2p_swarm_remove_member`", "p2popt admit --remove" },
     { "`relay`", "--relay" },
     { "`resume`", "--resume" },
     { "a join with the member `data`", "p2popt join TICKET FILE" },

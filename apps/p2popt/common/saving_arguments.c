@@ -118,11 +118,11 @@ saving_read_start(saving_arguments *arguments)
 }
 
 p2p_status
-saving_prepare(saving_arguments *arguments, p2p_node_config *config, p2p_table_config *table)
+saving_prepare(saving_arguments *arguments, p2p_node_config *config, p2p_data_config *table)
 {
     const p2p_status st = saving_read_start(arguments);
 
-    table->start = arguments->model;
+    table->initial_model = arguments->model;
     config->checkpoint = arguments->folder;
     config->checkpoint_every = arguments->every;
     config->resume = arguments->resume;

@@ -38,7 +38,7 @@ bool saving_claim_result(const saving_arguments *arguments, const char *output, 
 /** Read the model of --warm-start, if there is one and it has not been read yet. It fails like p2p_model_read. */
 p2p_status saving_read_start(saving_arguments *arguments);
 /** Copy the arguments to the config of a node, which borrows the model. It fails like p2p_model_read. */
-p2p_status saving_prepare(saving_arguments *arguments, p2p_node_config *config, p2p_table_config *table);
+p2p_status saving_prepare(saving_arguments *arguments, p2p_node_config *config, p2p_data_config *table);
 void saving_clear(saving_arguments *arguments);
 
 enum { SAVING_WORDS = 7, SAVING_TEXT = 24 };

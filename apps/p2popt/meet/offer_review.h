@@ -18,9 +18,9 @@ typedef struct {
     char reason[1024]; /* why the run needs that consent */
 } offer_review;
 
-/** The `agree` callback of p2p_meeting. It also fails if the site's data set does not match the offer. */
+/** The `agree` callback of p2p_invitation_config. It also fails if the site's data set does not match the offer. */
 p2p_status offer_review_ask(offer_review *self, p2p_swarm *offer, size_t rank, bool again);
-/** The `confirm` callback of p2p_meeting. It shows the settings again. */
+/** The `confirm` callback of p2p_invitation_config. It shows the settings again. */
 p2p_status offer_review_confirm(offer_review *self, const p2p_swarm *swarm, size_t rank, bool again);
 
 #endif

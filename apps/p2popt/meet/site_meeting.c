@@ -164,7 +164,7 @@ resume(site_meeting *self)
 void
 site_meeting_open(site_meeting *self, bool stdin_is_used)
 {
-    p2p_meeting *m = &self->meeting;
+    p2p_invitation_config *m = &self->meeting;
     p2p_status st;
 
     saving_check(self->cmd, &self->node.saving);
@@ -174,8 +174,8 @@ site_meeting_open(site_meeting *self, bool stdin_is_used)
     if (!self->yes && !self->review.has_terminal)
         exit(command_usage_error(self->cmd,
                                  "cannot ask for confirmation without a terminal: expected a terminal, or --yes"));
-    st = self->resumes ? P2P_OK
-                       : saving_prepare(&self->node.saving, &(p2p_node_config){ 0 }, &(p2p_table_config){ 0 });
+    st =
+        self->resumes ? P2P_OK : saving_prepare(&self->node.saving, &(p2p_node_config){ 0 }, &(p2p_data_config){ 0 });
     saving_clear(&self->node.saving);
     signals_watch_once();
     signals_ignore_broken_pipes(); /* a script may read only the first tickets */
@@ -354,7 +354,7 @@ site_meeting_print_use(const site_meeting *self)
 {
     fprintf(stderr,
             "p2popt %s: the swarm has no data set, so your application must run this site's node: ", self->cmd->name);
-    fprintf(stderr, "p2popt.Swarm.read(\"%s\", key=\"%s_secret\"), or p2p_node_open\n", self->folder.description,
-            self->folder.certificate);
+    fprintf(stderr, "p2popt.Swarm.read(\"%s\", key=\"%s_secret\"), or p2p_node_new_from_files\n",
+            self->folder.description, self->folder.certificate);
     return command_flush(self->cmd);
 }

@@ -54,7 +54,7 @@ typedef struct {
     bool resumes; /* the meeting has ended earlier, so only the node starts */
     site_run run;
     site_list expected;
-    p2p_meeting meeting; /* its user is this struct */
+    p2p_invitation_config meeting; /* its user is this struct */
     p2p_identity identity;
     site_folder folder;
     offer_review review;

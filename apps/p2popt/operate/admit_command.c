@@ -65,7 +65,7 @@ remove_member(const char *folder, const char *member, const char *certificate, c
     if (st == P2P_OK)
         st = admitting_site_ask(&site, "status");
     if (st == P2P_OK)
-        st = p2p_swarm_empty_seat(site.swarm, &site.identity, rank);
+        st = p2p_swarm_remove_member(site.swarm, &site.identity, rank);
     if (st == P2P_OK)
         st = pass_removal(&site, folder);
     if (st == P2P_OK)

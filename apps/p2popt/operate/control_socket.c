@@ -68,7 +68,7 @@ admit(const control_socket *self)
     json_int_t keys, nodes;
 
     if (st == P2P_OK)
-        st = p2p_node_admit(self->subject.node, swarm);
+        st = p2p_node_update_members(self->subject.node, swarm);
     if (st != P2P_OK) {
         p2p_swarm_destroy(&swarm);
         return json_pack("{s:s}", "error", p2p_last_error());

@@ -296,7 +296,7 @@ meet_ranks(node_launch *self, const p2p_swarm *given)
     self->place.prepare = choose;
     self->place.on_log = print_warning;
     self->place.user = self;
-    P2P_TRY(p2p_swarm_launched(self->swarm, &self->place));
+    P2P_TRY(p2p_swarm_bootstrap(self->swarm, &self->place));
     if (self->place.rank == 0) {
         print_connected(self);
         return P2P_OK;

@@ -46,7 +46,7 @@ const char *node_launch_path(node_launch *self, const char *path);
  * Meet the other ranks. The caller gets the configuration with all nodes, also after a failure.
  *
  * @param output is set to the folder of the short form if it is NULL.
- * @return as p2p_swarm_launched.
+ * @return as p2p_swarm_bootstrap.
  */
 p2p_status node_launch_start(node_launch *self, p2p_swarm **swarm, const char **output);
 

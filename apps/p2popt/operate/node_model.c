@@ -33,9 +33,9 @@ open_solved(solved *out, const node_outcome *o)
     p2p_vec_convert((p2p_vec){ out->x, x.dim, P2P_F64 }, x);
     if (is_stationary(o))
         out->hessian = p2p_node_hessian(o->node);
-    return p2p_problem_new(&out->problem, p2p_swarm_get(o->swarm, "problem"), p2p_node_data(o->node), P2P_F64,
-                           o->last->rank, p2p_swarm_size(o->swarm),
-                           strtoull(p2p_swarm_get(o->swarm, "seed"), NULL, 10));
+    return p2p_problem_new_builtin(&out->problem, p2p_swarm_get(o->swarm, "problem"), p2p_node_data(o->node), P2P_F64,
+                                   o->last->rank, p2p_swarm_size(o->swarm),
+                                   strtoull(p2p_swarm_get(o->swarm, "seed"), NULL, 10));
 }
 
 static void
@@ -200,7 +200,7 @@ node_model_saved_estimate(p2p_node *node, const p2p_report *last)
 {
     kept_estimate kept;
 
-    if (last->resumed != last->round || p2p_node_kept(node, &kept, sizeof kept) != sizeof kept)
+    if (last->resumed != last->round || p2p_node_get_app_state(node, &kept, sizeof kept) != sizeof kept)
         return NAN;
     return kept.rounds == last->round ? kept.value : NAN;
 }
@@ -209,7 +209,7 @@ node_model_saved_estimate(p2p_node *node, const p2p_report *last)
 void
 node_model_estimate(node_estimate *self, p2p_node *node, p2p_swarm *swarm, uint32_t round, const p2p_report *last)
 {
-    kept_estimate kept = { last->value, node_verdict(node).limit };
+    kept_estimate kept = { last->local_objective, node_verdict(node).limit };
     const p2p_topology *topology;
 
     if (!isnan(self->value) || !isfinite(kept.value) || p2p_swarm_tolerated(swarm) > 0)
@@ -221,7 +221,7 @@ node_model_estimate(node_estimate *self, p2p_node *node, p2p_swarm *swarm, uint3
         self->round = last->round;
     if (p2p_node_mean(node, &kept.value, 1) != P2P_OK)
         return;
-    p2p_node_keep(node, &kept, sizeof kept);
+    p2p_node_set_app_state(node, &kept, sizeof kept);
     self->value = kept.value;
 }
 

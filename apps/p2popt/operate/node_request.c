@@ -271,10 +271,10 @@ node_request_place_table(const node_request *self, p2p_swarm *swarm)
     char spec[2 * P2P_TEXT_MAX + 8];
 
     if (self->table != NULL) {
-        const p2p_status st = p2p_swarm_set_table(swarm, self->table);
+        const p2p_status st = p2p_swarm_set_data_file(swarm, self->table);
 
         snprintf(spec, sizeof spec, "csv:%s", self->table);
-        P2P_TRY(st == P2P_EINVAL && access(self->table, F_OK) == 0 ? p2p_swarm_set_table(swarm, spec) : st);
+        P2P_TRY(st == P2P_EINVAL && access(self->table, F_OK) == 0 ? p2p_swarm_set_data_file(swarm, spec) : st);
     }
     if (self->reading[0] == '\0')
         return P2P_OK;
@@ -284,5 +284,5 @@ node_request_place_table(const node_request *self, p2p_swarm *swarm)
     if (access(file, F_OK) != 0) /* the node reports this, and withdraws */
         return P2P_OK;
     snprintf(spec, sizeof spec, "%.3s:%s:%s", is_array ? data : "csv", self->reading + 1, file);
-    return p2p_swarm_set_table(swarm, spec);
+    return p2p_swarm_set_data_file(swarm, spec);
 }

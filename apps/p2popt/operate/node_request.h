@@ -79,7 +79,7 @@ void node_request_read(node_request *self, const command *cmd, int argc, char **
 void node_request_place_attack(node_request *self);
 /** Set the default of --output, unless p2popt run or rank 0 of a launcher keeps the model. The rank must be known. */
 void node_request_place_output(node_request *self, const p2p_swarm *swarm);
-/** Set this site's data file in the configuration. Fails as p2p_swarm_set_table does. */
+/** Set this site's data file in the configuration. Fails as p2p_swarm_set_data_file does. */
 p2p_status node_request_place_table(const node_request *self, p2p_swarm *swarm);
 
 #endif

@@ -49,18 +49,19 @@ node_print_json(const node_outcome *o, uint32_t rank)
 {
     const p2p_report *r = o->last;
     const p2p_verdict verdict = node_verdict(o->node);
-    json_t *object = json_pack(
-        "{s:I, s:s, s:I, s:o, s:o, s:o, s:I, s:o, s:o, s:o}", "rank", (json_int_t)rank, "end",
-        run_end_name(p2p_node_end(o->node)), "rounds", (json_int_t)r->round, "reached",
-        o->reached < 0 ? json_null() : json_boolean(o->reached), "local_value", json_number(r->value), "residual",
-        json_number(r->residual), "payload_bits", (json_int_t)r->bits_sent, "seconds", json_number(r->seconds),
-        "failed_sites", failed_sites_json(o->failed), "unconfirmed_sites", failed_sites_unconfirmed_json(o->failed));
+    json_t *object =
+        json_pack("{s:I, s:s, s:I, s:o, s:o, s:o, s:I, s:o, s:o, s:o}", "rank", (json_int_t)rank, "end",
+                  run_end_name(p2p_node_end(o->node)), "rounds", (json_int_t)r->round, "reached",
+                  o->reached < 0 ? json_null() : json_boolean(o->reached), "local_value",
+                  json_number(r->local_objective), "residual", json_number(r->optimality), "payload_bits",
+                  (json_int_t)r->bits_sent, "seconds", json_number(r->seconds), "failed_sites",
+                  failed_sites_json(o->failed), "unconfirmed_sites", failed_sites_unconfirmed_json(o->failed));
 
     if (p2p_report_has_scores(r)) {
         json_object_set_new(object, "value", json_number(r->objective));
         json_add_quality(object, r->accuracy, r->validation_value, r->validation_accuracy);
     }
-    json_object_set_new(object, "bytes_out", json_integer((json_int_t)r->bytes_out));
+    json_object_set_new(object, "bytes_out", json_integer((json_int_t)r->bytes_sent));
     json_object_set_new(object, "whole_run", json_boolean(!o->is_incomplete));
     json_object_set_new(object, "verdict", run_verdict_json(&verdict, o->failed));
     if (swarm_has_seats(o->swarm))
@@ -93,10 +94,10 @@ print_quality(const node_outcome *o, const p2p_verdict *verdict)
     const bool is_certified = verdict->outcome == P2P_CONVERGED && verdict->measure < P2P_MEASURE_RESIDUAL;
 
     if (!isnan(r->objective))
-        summary_field("Objective", "%.3g on the data of %zu node%s", r->objective, r->checked,
-                      r->checked == 1 ? "" : "s");
-    else if (!isnan(r->value))
-        summary_field("Objective", "%.3g on this node's data only", r->value);
+        summary_field("Objective", "%.3g on the data of %zu node%s", r->objective, r->included,
+                      r->included == 1 ? "" : "s");
+    else if (!isnan(r->local_objective))
+        summary_field("Objective", "%.3g on this node's data only", r->local_objective);
     summary_print_bound(verdict, p2p_node_end(o->node));
     /* The usual text recommends another tolerance, which would not help a node that has left or never started. */
     if (p2p_node_end(o->node) == P2P_END_LEFT && p2p_verdict_lacks_check(verdict))
@@ -133,7 +134,7 @@ node_print_summary(const node_outcome *o, bool has_failed)
 {
     const p2p_report *r = o->last;
     const p2p_verdict verdict = node_verdict(o->node);
-    const summary_traffic sent = { .bytes = (double)r->bytes_out,
+    const summary_traffic sent = { .bytes = (double)r->bytes_sent,
                                    .bits = (double)r->bits_sent,
                                    .vectors = (double)r->vectors_sent,
                                    .whose = "by this node" };

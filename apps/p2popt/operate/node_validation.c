@@ -32,8 +32,8 @@ node_validation_open(node_validation *self, p2p_swarm *swarm)
     P2P_TRY(read_rows(&self->rows, swarm));
     if (self->rows == NULL)
         return P2P_OK;
-    return p2p_problem_new(&self->problem, p2p_swarm_get(swarm, "problem"), self->rows, type, 0, 1,
-                           strtoull(p2p_swarm_get(swarm, "seed"), NULL, 10));
+    return p2p_problem_new_builtin(&self->problem, p2p_swarm_get(swarm, "problem"), self->rows, type, 0, 1,
+                                   strtoull(p2p_swarm_get(swarm, "seed"), NULL, 10));
 }
 
 void

@@ -56,19 +56,20 @@ typedef struct {
 } probe_method;
 
 static p2p_status
-probe_start(void *instance, p2p_context *m)
+probe_start(void *instance, p2p_method_context *m)
 {
     probe_method *self = instance;
 
-    return p2p_open(m, &self->vectors, &(p2p_collective_config){ .compressor = "identity", .flags = P2P_SILENT });
+    return p2p_collective_open(m, &self->vectors,
+                               &(p2p_collective_config){ .compressor = "identity", .flags = P2P_COLLECTIVE_SILENT });
 }
 
 static p2p_status
-probe_send(void *instance, p2p_context *m)
+probe_send(void *instance, p2p_method_context *m)
 {
     probe_method *self = instance;
 
-    return p2p_send(m, self->vectors, m->round >= self->silent ? p2p_view_of(m->x) : p2p_nothing);
+    return p2p_collective_send(m, self->vectors, m->round >= self->silent ? p2p_view_of(m->x) : P2P_NO_VECTOR);
 }
 
 static const p2p_option probe_options[] = { { "silent", P2P_OPT_INT, "1", "1", "1000000", "rounds without vectors",
@@ -108,12 +109,12 @@ problem_of(void *user, size_t rank, p2p_problem **out)
     const p2p_layer layer = {
         .name = "x", .rows = (size_t)(self->bytes / sizeof(double)), .cols = 1, .offset = 0, .flags = 0
     };
-    const p2p_problem_vt table = {
-        .size = sizeof table, .layers = &layer, .layer_count = 1, .flags = P2P_PROBLEM_ZERO, .grad = nothing
+    const p2p_problem_definition table = {
+        .size = sizeof table, .layers = &layer, .layer_count = 1, .flags = P2P_PROBLEM_CONSENSUS, .gradient = nothing
     };
 
     (void)rank;
-    return p2p_problem_callback(out, &table, NULL, P2P_F64);
+    return p2p_problem_new_custom(out, &table, NULL, P2P_F64);
 }
 
 /* ---- rounds */

@@ -11,13 +11,13 @@ site_prepare(site_arguments *self, const char *output, p2p_node_config *config)
 {
     const bool is_trusted = config->details != NULL && config->details->trusts_settings;
 
-    config->table = &self->table;
+    config->data = &self->table;
     self->table.size = sizeof self->table;
     self->table.limits = self->limits;
-    self->table.allow_unmasked = self->allow_disclosure;
+    self->table.allow_disclosure = self->allow_disclosure;
     if (output != NULL && (has_local_data(config->swarm) || (shares_user_file(config->swarm) && !is_trusted))) {
         snprintf(self->sent_log, sizeof self->sent_log, "%s/sent.jsonl", output);
-        self->table.sent_log = self->sent_log;
+        self->table.audit_log = self->sent_log;
     }
 }
 

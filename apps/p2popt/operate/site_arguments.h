@@ -22,7 +22,7 @@ typedef struct {
     const char *limits;
     bool allow_disclosure, dry_run;
     char sent_log[4200];
-    p2p_table_config table; /* from site_prepare */
+    p2p_data_config table; /* from site_prepare */
 } site_arguments;
 
 /**

@@ -3,7 +3,7 @@
 
 #include <math.h>
 #include <p2popt/internal/node_details.h>
-#include <p2popt/oracle.h>
+#include <p2popt/unstable/oracle.h>
 #include <stdbool.h>
 
 enum { PRINTED_MAX = 20 }; /* entries of a player. A longer list leaves out its zeros */
@@ -41,7 +41,7 @@ game_output_print(const p2p_problem *problem, const double *x, double value, FIL
     bool is_zero_sum;
 
     p2p_problem_layers(problem, &count, &layers);
-    is_zero_sum = (layers[0].flags & P2P_LAYER_MAX) != 0;
+    is_zero_sum = (layers[0].flags & P2P_LAYER_MAXIMISE) != 0;
     fputc('\n', out);
     for (size_t i = 0; i < count; i++) {
         fprintf(out, is_zero_sum ? "strategy over the %s:\n" : "solution for %s:\n", layers[i].name);

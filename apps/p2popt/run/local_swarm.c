@@ -316,8 +316,8 @@ with_killed_process(const p2p_report *report, const p2p_report *killed)
     const p2p_report_details *details = report->details;
     p2p_report sum = *report;
 
-    sum.bytes_out += excess(killed->bytes_out, details->saved_bytes_out);
-    sum.bytes_in += excess(killed->bytes_in, details->saved_bytes_in);
+    sum.bytes_sent += excess(killed->bytes_sent, details->saved_bytes_out);
+    sum.bytes_received += excess(killed->bytes_received, details->saved_bytes_in);
     sum.bits_sent += excess(killed->bits_sent, details->saved_bits);
     sum.vectors_sent += excess(killed->vectors_sent, details->saved_vectors);
     sum.bits_nominal += fmax(killed->bits_nominal - details->saved_bits_nominal, 0);

@@ -124,7 +124,7 @@ model_output_print(const model_output *self, FILE *out)
 
     if (self->problem != NULL && p2p_problem_is_matrix(self->problem))
         game_output_print(self->problem, self->x, self->training.value, out);
-    else if (self->problem != NULL && !(p2p_problem_flags(self->problem) & P2P_PROBLEM_NETWORK) &&
+    else if (self->problem != NULL && !(p2p_problem_flags(self->problem) & P2P_PROBLEM_NEURAL_NETWORK) &&
              make_model(&model, self) == P2P_OK)
         coefficient_table_print(model, out);
     p2p_model_destroy(&model);

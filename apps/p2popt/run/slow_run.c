@@ -94,7 +94,7 @@ mean_error(p2p_compressor *compressor, p2p_vec x, p2p_vec q, uint8_t *message)
     size_t len;
 
     for (uint32_t round = 0; round < draws; round++) {
-        const p2p_env env = { .round = round, .scale = 1 };
+        const p2p_message_context env = { .round = round, .scale = 1 };
         p2p_random random = p2p_random_open(ERROR_SEED, 0, round, 0);
 
         p2p_random_normal(&random, x.dim, x.data);
@@ -113,7 +113,7 @@ is_measurable(const p2p_compressor *compressor)
 {
     const unsigned traits = p2p_compressor_constants_of(compressor)->traits;
 
-    return !(traits & P2P_ABSOLUTE) && !p2p_has_error_feedback(traits);
+    return !(traits & P2P_COMPRESSOR_ABSOLUTE) && !p2p_has_error_feedback(traits);
 }
 
 /* The relative squared error of the compressor, including any rotation that the method has added. NaN: unknown. */
@@ -129,7 +129,8 @@ compression_error(const slow_run *run)
 
     snprintf(spec, sizeof spec, is_rotated ? "rotated(%s)" : "%s", p2p_swarm_spec(run->swarm, "compressor")->s);
     if (p2p_swarm_topology(run->swarm, &topology) != P2P_OK ||
-        p2p_compressor_new(&compressor, spec, &(p2p_shape){ dim, P2P_F64, p2p_topology_size(topology) }) != P2P_OK)
+        p2p_compressor_new(&compressor, spec, &(p2p_vector_shape){ dim, P2P_F64, p2p_topology_size(topology) }) !=
+            P2P_OK)
         return NAN;
     x = malloc(2 * dim * sizeof *x + p2p_compressor_bound(compressor));
     if (x != NULL && is_measurable(compressor))
@@ -150,7 +151,8 @@ has_minibatches(const slow_run *run)
 static bool
 has_exact_method(const slow_run *run)
 {
-    const unsigned unsuited = P2P_PROBLEM_GAME | P2P_PROBLEM_ZERO | P2P_PROBLEM_NETWORK | P2P_PROBLEM_NONCONVEX;
+    const unsigned unsuited =
+        P2P_PROBLEM_GAME | P2P_PROBLEM_CONSENSUS | P2P_PROBLEM_NEURAL_NETWORK | P2P_PROBLEM_NONCONVEX;
 
     if ((p2p_problem_flags(run->parts[0]) & unsuited) || has_minibatches(run) ||
         (p2p_swarm_spec(run->swarm, "channel")->traits & P2P_SPEC_NOISY))

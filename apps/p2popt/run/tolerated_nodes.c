@@ -26,7 +26,7 @@ most_neighbours(const p2p_topology *topology, const unsigned char *byzantine)
 static bool
 has_option_f(const char *name, size_t len)
 {
-    const p2p_entry *entry;
+    const p2p_component_info *entry;
 
     for (size_t i = 0; (entry = p2p_family_entry(P2P_FAMILY_AGGREGATOR, i)) != NULL; i++)
         if (strlen(entry->name) == len && strncmp(entry->name, name, len) == 0)

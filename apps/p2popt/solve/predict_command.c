@@ -148,9 +148,9 @@ print_notices(const job *self)
     if (self->info->warning_count > 0)
         fprintf(stderr, "p2popt: notice: %s: the sites' data differed; see warnings in that file\n",
                 self->model_path);
-    if (self->predicted->foreign > 0)
+    if (self->predicted->unknown_labels > 0)
         fprintf(stderr, "p2popt: notice: %zu labels are not classes of the model, and count as wrong\n",
-                self->predicted->foreign);
+                self->predicted->unknown_labels);
 }
 
 /* ---- the command */

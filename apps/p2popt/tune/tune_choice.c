@@ -66,7 +66,7 @@ value_in(const p2p_text *spec, const char *key)
 static const char *
 default_of(const p2p_text *method, const char *key)
 {
-    const p2p_entry *entry;
+    const p2p_component_info *entry;
 
     for (size_t i = 0; (entry = p2p_family_entry(P2P_FAMILY_METHOD, i)) != NULL; i++)
         if (begins_with_word(method->s, entry->name, ":"))

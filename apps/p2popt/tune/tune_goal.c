@@ -73,7 +73,7 @@ find_constants(tune_goal *self)
     p2p_problem *const *parts = p2p_objective_problems(self->objective, &self->honest);
 
     self->first = parts[0];
-    self->average = (p2p_problem_flags(self->first) & P2P_PROBLEM_ZERO) != 0;
+    self->average = (p2p_problem_flags(self->first) & P2P_PROBLEM_CONSENSUS) != 0;
     for (size_t i = 0; i < self->honest; i++) {
         double L = 0, mu;
 
@@ -133,7 +133,7 @@ tune_goal_open(tune_goal *self, tune_request *request)
             P2P_EINVAL,
             "problem %s is a variational inequality or an average: expected the goal --goal gap or --tolerance",
             p2p_problem_spec(self->first));
-    if (self->kind == GOAL_TOLERANCE && (p2p_problem_flags(self->first) & P2P_PROBLEM_NETWORK))
+    if (self->kind == GOAL_TOLERANCE && (p2p_problem_flags(self->first) & P2P_PROBLEM_NEURAL_NETWORK))
         return p2p_fail(P2P_EINVAL,
                         "--tolerance: a neural network has no error bound: use --goal loss or --goal accuracy");
     if (self->kind == GOAL_NONE || self->kind == GOAL_GAP)

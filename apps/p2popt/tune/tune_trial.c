@@ -132,8 +132,9 @@ problem_of(void *user, size_t rank, p2p_problem **out)
     const p2p_swarm *swarm = self->request->swarm;
     const p2p_dtype type = strcmp(p2p_swarm_get(swarm, "dtype"), "f32") == 0 ? P2P_F32 : P2P_F64;
 
-    return p2p_problem_new(out, p2p_swarm_get(swarm, "problem"), p2p_objective_shard(self->goal->objective, rank),
-                           type, rank, self->request->nodes, strtoull(p2p_swarm_get(swarm, "seed"), NULL, 10));
+    return p2p_problem_new_builtin(out, p2p_swarm_get(swarm, "problem"),
+                                   p2p_objective_shard(self->goal->objective, rank), type, rank, self->request->nodes,
+                                   strtoull(p2p_swarm_get(swarm, "seed"), NULL, 10));
 }
 
 /* An attack may change the data, so its nodes read their own copies. */

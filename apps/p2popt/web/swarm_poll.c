@@ -39,14 +39,14 @@ log_edges(swarm_poll *self, size_t rank, const p2p_neighbour *neighbours)
 {
     const p2p_neighbourhood near = p2p_topology_at(self->topology, rank);
     p2p_neighbour_state *before = self->nodes[rank].edges;
-    char line[P2P_WHY_MAX + sizeof(p2p_node_label) + 64];
+    char line[P2P_NEIGHBOUR_REASON_MAX + sizeof(p2p_node_label) + 64];
 
     for (size_t k = 0; k < near.degree; k++) {
         const p2p_neighbour *n = &neighbours[k];
         const bool bad = n->state == P2P_NEIGHBOUR_ABSENT || n->state == P2P_NEIGHBOUR_REFUSED;
 
         snprintf(line, sizeof line, "%s is %s%s%s", p2p_swarm_label(self->swarm, near.peers[k]).s,
-                 p2p_neighbour_state_name(n->state), n->why[0] != '\0' ? ": " : "", n->why);
+                 p2p_neighbour_state_name(n->state), n->reason[0] != '\0' ? ": " : "", n->reason);
         if (n->state != before[k] && (bad || self->nodes[rank].replies))
             dashboard_log(self->board, bad ? P2P_LOG_WARNING : P2P_LOG_NOTICE, rank, line);
         before[k] = n->state;

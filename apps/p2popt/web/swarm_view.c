@@ -66,8 +66,8 @@ open_window(node_view *n, double now)
     n->before = n->last;
     n->opened = now;
     for (edge_end *e = n->ends; e < n->ends + n->last.neighbours; e++) {
-        e->out_before = e->last.bytes_out;
-        e->in_before = e->last.bytes_in;
+        e->out_before = e->last.bytes_sent;
+        e->in_before = e->last.bytes_received;
     }
 }
 
@@ -90,8 +90,8 @@ measure(node_view *n, bool simulated, double now)
     const double seconds = passed > 0 ? passed : now - n->opened;
 
     for (edge_end *e = n->ends; e < n->ends + b->neighbours; e++) {
-        e->out = 8 * (double)(e->last.bytes_out - e->out_before) / seconds;
-        e->in = 8 * (double)(e->last.bytes_in - e->in_before) / seconds;
+        e->out = 8 * (double)(e->last.bytes_sent - e->out_before) / seconds;
+        e->in = 8 * (double)(e->last.bytes_received - e->in_before) / seconds;
     }
     if (rounds == 0)
         return;
@@ -261,7 +261,7 @@ edge_json(const swarm_view *self, uint32_t i, uint32_t j)
         return json_pack("[I, I, s, n, n, s]", (json_int_t)i, (json_int_t)j, "unknown", "");
     return json_pack("[I, I, s, o, o, o]", (json_int_t)i, (json_int_t)j, p2p_neighbour_state_name(e->last.state),
                      json_number(round(e == a ? e->out : e->in)), json_number(round(e == a ? e->in : e->out)),
-                     json_text(e->last.why));
+                     json_text(e->last.reason));
 }
 
 json_t *
@@ -288,8 +288,9 @@ enum { MEANS = sizeof mean_keys / sizeof *mean_keys };
 static void
 add_record(const p2p_health *h, double sums[MEANS], double counts[MEANS])
 {
-    const double values[MEANS] = { h->seconds,           h->value,    h->residual,         h->consensus,
-                                   (double)h->bytes_out, h->accuracy, h->validation_value, h->validation_accuracy };
+    const double values[MEANS] = { h->seconds,          h->local_objective,    h->optimality,
+                                   h->consensus,        (double)h->bytes_sent, h->accuracy,
+                                   h->validation_value, h->validation_accuracy };
 
     for (size_t k = 0; k < MEANS; k++) {
         sums[k] += isnan(values[k]) ? 0 : values[k];

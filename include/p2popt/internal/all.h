@@ -32,9 +32,13 @@
 #include <p2popt/internal/topology_details.h>
 #include <p2popt/internal/units.h>
 #include <p2popt/tables.h>
+#include <p2popt/unstable/averager.h>
+#include <p2popt/unstable/invitation.h>
 #include <p2popt/unstable/kernels.h>
 #include <p2popt/unstable/loop_values.h>
+#include <p2popt/unstable/method.h>
 #include <p2popt/unstable/method_details.h>
+#include <p2popt/unstable/oracle.h>
 #include <p2popt/unstable/simulator.h>
 #include <p2popt/unstable/spec_traits.h>
 

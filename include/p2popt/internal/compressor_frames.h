@@ -29,8 +29,8 @@ P2P_API size_t p2p_compressor_frame_extra(const p2p_compressor *self);
  * @param frame_len receives the number of bytes written.
  * @return P2P_OK; P2P_ENOSPC if cap is too small; P2P_EPROTO if p2p_compressor_decode would reject the message.
  */
-P2P_API p2p_status p2p_compressor_frame(p2p_compressor *self, const p2p_env *env, const uint8_t *lean, size_t len,
-                                        uint8_t *buf, size_t cap, size_t *frame_len);
+P2P_API p2p_status p2p_compressor_frame(p2p_compressor *self, const p2p_message_context *env, const uint8_t *lean,
+                                        size_t len, uint8_t *buf, size_t cap, size_t *frame_len);
 
 /**
  * Convert a frame of `len` bytes back to a lean message, and validate it.
@@ -40,8 +40,8 @@ P2P_API p2p_status p2p_compressor_frame(p2p_compressor *self, const p2p_env *env
  * @return P2P_OK; P2P_ENOSPC if cap is too small; P2P_EPROTO if the frame is invalid or was written with a different
  *     configuration.
  */
-P2P_API p2p_status p2p_compressor_unframe(p2p_compressor *self, const p2p_env *env, const uint8_t *frame, size_t len,
-                                          uint8_t *buf, size_t cap, size_t *lean_len);
+P2P_API p2p_status p2p_compressor_unframe(p2p_compressor *self, const p2p_message_context *env, const uint8_t *frame,
+                                          size_t len, uint8_t *buf, size_t cap, size_t *lean_len);
 
 /** Return the canonical spec, which lists every option that differs from its default. The string is owned by self. */
 P2P_API const char *p2p_compressor_spec(const p2p_compressor *self);
@@ -49,7 +49,8 @@ P2P_API const char *p2p_compressor_spec(const p2p_compressor *self);
 /**
  * Validate a lean message without producing a vector. Returns P2P_EPROTO if p2p_compressor_decode would reject it.
  */
-P2P_API p2p_status p2p_compressor_check(p2p_compressor *self, const p2p_env *env, const uint8_t *buf, size_t len);
+P2P_API p2p_status p2p_compressor_check(p2p_compressor *self, const p2p_message_context *env, const uint8_t *buf,
+                                        size_t len);
 
 #ifdef __cplusplus
 }

@@ -26,7 +26,7 @@ typedef enum {
 P2P_API const char *p2p_family_name(p2p_family family);
 
 /** Return entry `index` of a family, in the order of its .def file, or NULL if either argument is out of range. */
-P2P_API const p2p_entry *p2p_family_entry(p2p_family family, size_t index);
+P2P_API const p2p_component_info *p2p_family_entry(p2p_family family, size_t index);
 
 /**
  * Return the name of recommended member `index`, the most commonly used first, or NULL past the end of the list. Only
@@ -40,7 +40,7 @@ P2P_API const char *p2p_family_recommended(p2p_family family, size_t index);
 /**
  * Return a phrase such as P2P_OWN_DESIGN that says how a built-in method was validated, or NULL for any other entry.
  */
-P2P_API const char *p2p_method_evidence(const p2p_entry *entry);
+P2P_API const char *p2p_method_evidence(const p2p_component_info *entry);
 
 #ifdef __cplusplus
 }

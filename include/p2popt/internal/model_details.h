@@ -15,7 +15,7 @@ typedef struct {
     size_t size;                 /* sizeof(p2p_training) */
     const char *problem;         /* problem spec; NULL defaults to p2p_problem_spec */
     const char *data;            /* path as for p2p_data_read, or NULL; p2p_model_read_rows reuses its options */
-    size_t nodes;                /* 0 defaults to the number given to p2p_problem_new */
+    size_t nodes;                /* 0 defaults to the number given to p2p_problem_new_builtin */
     const p2p_swarm *swarm;      /* supplies the endpoints of the sites; may be NULL */
     const p2p_absence *absences; /* this and the next three members are as in the final p2p_report */
     size_t absence_count;

@@ -2,11 +2,11 @@
 #ifndef P2POPT_NODE_DETAILS_H
 #define P2POPT_NODE_DETAILS_H
 
-#include <p2popt/averager.h>
 #include <p2popt/health.h>
 #include <p2popt/internal/aggregator_details.h>
 #include <p2popt/internal/filter.h>
 #include <p2popt/internal/monitor.h>
+#include <p2popt/unstable/averager.h>
 
 #ifdef __cplusplus
 extern "C" {
@@ -306,7 +306,7 @@ P2P_API p2p_status p2p_node_disconnect(p2p_node *self, double seconds);
  */
 P2P_API p2p_status p2p_node_serve(p2p_node *self);
 
-/** Return 1 if the method uses the application's optimiser (p2popt/own_optimiser.h), otherwise 0. */
+/** Return 1 if the method uses the application's optimiser (p2popt/loop.h), otherwise 0. */
 P2P_API int p2p_node_uses_optimiser(const p2p_node *self);
 
 /** Return 1 if node `rank` contributed to the latest result of p2p_node_mean or p2p_node_wait_mean, otherwise 0. */

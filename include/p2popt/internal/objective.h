@@ -27,7 +27,7 @@ typedef struct p2p_objective p2p_objective;
  * @param out receives the objective, which the caller owns, or NULL on error.
  * @param data the whole data set, as for p2p_data_split, which is copied; NULL if the problem generates its data.
  * @param shard the partitioning spec, which may hold out validation rows; NULL means contiguous.
- * @return P2P_OK; P2P_EINVAL if nodes is 0; an error of p2p_data_split or p2p_problem_new.
+ * @return P2P_OK; P2P_EINVAL if nodes is 0; an error of p2p_data_split or p2p_problem_new_builtin.
  */
 P2P_API p2p_status p2p_objective_new(p2p_objective **out, const char *problem, const p2p_data *data,
                                      const char *shard, size_t nodes, uint64_t seed);

@@ -2,7 +2,7 @@
  * Protection of a site's private data set: its own file (shard=own), or any file but a bundled sample that a
  * configuration file declares to be shared. See p2popt-security(7).
  *
- * The limits, allow_unmasked and sent_log members of p2p_table_config are controlled by the site's operator, and the
+ * The limits, allow_disclosure and audit_log members of p2p_data_config are controlled by the site's operator, and the
  * swarm configuration cannot override them. `limits` is either "none" or a list of the following options, shown with
  * their defaults:
  *
@@ -33,7 +33,7 @@ P2P_API int p2p_swarm_shares_user_file(const p2p_swarm *swarm);
 typedef struct {
     size_t size;        /* sizeof(p2p_disclosure) */
     char *text;         /* human-readable list of everything that would leave the site; release with free() */
-    char consent[1024]; /* why allow_unmasked is required (even if already set), or "" if it is not */
+    char consent[1024]; /* why allow_disclosure is required (even if already set), or "" if it is not */
     p2p_error refusal;  /* the first limit that the data violate; its status is P2P_OK if there is none */
 } p2p_disclosure;
 

@@ -5,8 +5,8 @@
 #ifndef P2POPT_PROBLEM_DETAILS_H
 #define P2POPT_PROBLEM_DETAILS_H
 
-#include <p2popt/oracle.h>
-#include <p2popt/own_optimiser.h>
+#include <p2popt/loop.h>
+#include <p2popt/unstable/oracle.h>
 
 #ifdef __cplusplus
 extern "C" {
@@ -19,7 +19,7 @@ P2P_API p2p_dtype p2p_problem_type(const p2p_problem *self);
  * Attach the optimiser of an application-driven loop. The struct must have the full size of this release. It is
  * copied shallowly, so the arrays that it points to remain borrowed. Methods read it with p2p_problem_optimiser.
  */
-P2P_API void p2p_problem_set_optimiser(p2p_problem *self, const p2p_optimiser *optimiser);
+P2P_API void p2p_problem_set_optimiser(p2p_problem *self, const p2p_optimiser_buffers *optimiser);
 
 /**
  * Compute the Hessian-vector product h = H(x) v. Fails with P2P_ENOTSUP if the problem does not provide it, and also

@@ -5,8 +5,9 @@
 #ifndef P2POPT_SWARM_DETAILS_H
 #define P2POPT_SWARM_DETAILS_H
 
-#include <p2popt/card.h>
 #include <p2popt/internal/topology_details.h>
+#include <p2popt/problem.h>
+#include <p2popt/swarm.h>
 #include <p2popt/unstable/spec_traits.h>
 
 #ifdef __cplusplus
@@ -90,7 +91,7 @@ P2P_API const char *p2p_swarm_former_name(const char *key);
 P2P_API size_t p2p_swarm_tolerated(const p2p_swarm *self);
 
 /**
- * If the topology is directed, but the method uses each edge in both directions (P2P_METHOD_PATIENT), return its
+ * If the topology is directed, but the method uses each edge in both directions (P2P_METHOD_SKIPS_STRAGGLERS), return its
  * name, which is a static string without options. Return NULL otherwise, and until the topology is built.
  */
 P2P_API const char *p2p_swarm_two_way_topology(const p2p_swarm *self);
@@ -171,7 +172,7 @@ P2P_API p2p_status p2p_swarm_set_admitter(p2p_swarm *self, const char *signing_k
  * @return P2P_OK; P2P_EREFUSED if the identity is not the swarm's admitter; P2P_ENOSPC if all seats are taken;
  *     P2P_EINVAL if the record is invalid or a member already uses its key, name or endpoint; P2P_EIO; P2P_ENOMEM.
  */
-P2P_API p2p_status p2p_swarm_fill_seat(p2p_swarm *self, const p2p_identity *admitter, const p2p_card *card,
+P2P_API p2p_status p2p_swarm_fill_seat(p2p_swarm *self, const p2p_identity *admitter, const p2p_peer *card,
                                        size_t *seat);
 
 /** The text of p2p_swarm_code. */

@@ -45,7 +45,8 @@ enum {
 /** A parsed spec. */
 typedef struct {
     char s[P2P_TEXT_MAX]; /* canonical text, with aliases resolved and default options omitted */
-    const p2p_entry *row; /* registry entry (a chain's aggregator, or the outermost compressor); NULL for auto */
+    const p2p_component_info
+        *row; /* registry entry (a chain's aggregator, or the outermost compressor); NULL for auto */
     unsigned traits;
 } p2p_spec;
 
@@ -72,7 +73,7 @@ P2P_API const char *p2p_topology_spec(const p2p_topology *self);
 static inline int
 p2p_has_error_feedback(unsigned traits)
 {
-    return (traits & P2P_STATEFUL) && !(traits & P2P_ADAPTIVE);
+    return (traits & P2P_COMPRESSOR_STATEFUL) && !(traits & P2P_COMPRESSOR_ADAPTIVE);
 }
 
 #ifdef __cplusplus

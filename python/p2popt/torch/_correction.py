@@ -1,4 +1,4 @@
-"""The dual vector in the gradients of Adam, AdamW and SGD, and their second moments; see p2popt/own_optimiser.h."""
+"""The dual vector in the gradients of Adam, AdamW and SGD, and their second moments; see p2popt/loop.h."""
 
 import contextlib
 import dataclasses
@@ -123,7 +123,7 @@ class Correction:
     def store(self) -> None:
         """Pass the rates and second moments to the node before a round. Adam's are at least eps^2, and SGD uses 1."""
         self.shared.rates[:], self.rates = self.rates, [0.0] * len(self._layers)
-        self._are_mixed = self.shared.uses_squares
+        self._are_mixed = self.shared.uses_second_moments
         for layer in self._layers if self._are_mixed else ():
             least = layer.group["eps"] ** 2 if layer.is_adam else 1
             if moment := layer.moment():

@@ -123,8 +123,8 @@ bulyan_apply(const p2pi_rule_input *rows, p2pi_scratch *s, p2p_vec z)
 }
 
 /* All variants of an aggregator have the same requirements. */
-#define KRUM_NEEDS .least_f = 2, .least = 3, .breakdown = "(m-3)/2m", .pairs = p2pi_paired_distances
-#define BULYAN_NEEDS .least_f = 4, .least = 3, .breakdown = "1/4", .pairs = p2pi_paired_distances
+#define KRUM_NEEDS .vectors_per_attacker = 2, .least = 3, .breakdown = "(m-3)/2m", .pairs = p2pi_paired_distances
+#define BULYAN_NEEDS .vectors_per_attacker = 4, .least = 3, .breakdown = "1/4", .pairs = p2pi_paired_distances
 
 #define KRUM_SOURCE "Blanchard, El Mhamdi, Guerraoui, Stainer, NeurIPS 2017, arXiv:1703.02757"
 #define BULYAN_SOURCE "El Mhamdi, Guerraoui, Rouault, ICML 2018, arXiv:1802.07927"

@@ -20,7 +20,7 @@ static const p2pi_aggregator_vt *const built_in[] = {
 enum { BUILT_IN = sizeof built_in / sizeof built_in[0], REGISTERED_MAX = 32 };
 
 static p2pi_aggregator_vt registered[REGISTERED_MAX];
-static p2p_aggregator_vt copies[REGISTERED_MAX];
+static p2p_aggregator_definition copies[REGISTERED_MAX];
 static size_t registered_count;
 
 const p2pi_aggregator_vt *
@@ -31,7 +31,7 @@ p2pi_aggregator_table(size_t i)
     return i - BUILT_IN < registered_count ? &registered[i - BUILT_IN] : NULL;
 }
 
-const p2p_entry *
+const p2p_component_info *
 p2pi_aggregator_entry(size_t i)
 {
     const p2pi_aggregator_vt *table = p2pi_aggregator_table(i);
@@ -40,13 +40,13 @@ p2pi_aggregator_entry(size_t i)
 }
 
 p2p_status
-p2p_aggregator_register(const p2p_aggregator_vt *given)
+p2p_aggregator_register(const p2p_aggregator_definition *given)
 {
-    const p2p_entry *known;
-    p2p_aggregator_vt table;
+    const p2p_component_info *known;
+    p2p_aggregator_definition table;
 
-    P2P_TRY(
-        p2pi_sized_read("aggregator vtable", given, P2PI_SIZE_WITH(p2p_aggregator_vt, apply), &table, sizeof table));
+    P2P_TRY(p2pi_sized_read("aggregator vtable", given, P2PI_SIZE_WITH(p2p_aggregator_definition, apply), &table,
+                            sizeof table));
     const bool is_described = table.entry.name != NULL && table.entry.help != NULL;
     if (!is_described || table.breakdown == NULL || table.apply == NULL)
         return p2p_fail(P2P_EINVAL, "aggregator vtable \"%s\": name, help, breakdown and apply are required",
@@ -61,8 +61,8 @@ p2p_aggregator_register(const p2p_aggregator_vt *given)
     registered[registered_count] = (p2pi_aggregator_vt){
         .entry = table.entry,
         .traits = P2PI_RULE_MEMORY | P2PI_RULE_WEIGHTED,
-        .least_f = table.least_f,
-        .least = table.least,
+        .vectors_per_attacker = table.vectors_per_attacker,
+        .least = table.extra_vectors,
         .breakdown = table.breakdown,
         .registered = &copies[registered_count],
     };
@@ -75,14 +75,15 @@ p2p_aggregator_register(const p2p_aggregator_vt *given)
  * p2p_fail.
  */
 static p2p_status
-call_rule(const p2p_aggregator_vt *rule, const void *param, const p2p_aggregator_input *in, p2p_vec z)
+call_rule(const p2p_aggregator_definition *rule, const void *param, const p2p_aggregator_input *in, p2p_vec z)
 {
     rule->apply(param, in, z);
     return p2p_vec_first_nonfinite(p2p_view_of(z)) == z.dim ? P2P_OK : P2P_EUSER;
 }
 
 p2p_status
-p2pi_registered_apply(const p2p_aggregator_vt *rule, const p2pi_rule_input *rows, p2pi_scratch *scratch, p2p_vec z)
+p2pi_registered_apply(const p2p_aggregator_definition *rule, const p2pi_rule_input *rows, p2pi_scratch *scratch,
+                      p2p_vec z)
 {
     const p2p_aggregator_input in = {
         .size = sizeof in,

@@ -214,7 +214,7 @@ check_member(const p2pi_chain *chain, const p2pi_chain_member *member, p2p_statu
 {
     const p2pi_aggregator_vt *vt = member->vt;
     bool neighbours = own && (vt->traits & P2PI_RULE_NEIGHBOURS);
-    size_t have = rows - (size_t)neighbours, need = vt->least_f * f + vt->least;
+    size_t have = rows - (size_t)neighbours, need = vt->vectors_per_attacker * f + vt->least;
 
     if (!own && (vt->traits & P2PI_RULE_OWN))
         return p2p_fail(status, "aggregator \"%s\": %s needs the node's own vector, and there is none", chain->spec,

@@ -61,15 +61,15 @@ static p2p_status
 make_node(p2pi_all_to_all *self, p2p_node_config config, p2p_simulator *simulator)
 {
     p2p_layer layers[P2PI_PAGES_MAX];
-    const p2p_own_loop own = { .size = sizeof own,
-                               .x = { self->x, self->pages, P2P_F32 },
-                               .g = { self->g, self->pages, P2P_F32 },
-                               .layers = layers,
-                               .layer_count = self->pages };
+    const p2p_loop_config own = { .size = sizeof own,
+                                  .x = { self->x, self->pages, P2P_F32 },
+                                  .g = { self->g, self->pages, P2P_F32 },
+                                  .layers = layers,
+                                  .layer_count = self->pages };
 
     for (size_t k = 0; k < self->pages; k++)
         layers[k] = (p2p_layer){ .name = "page", .rows = 1, .cols = 1, .offset = k, .flags = 0 };
-    config.own = &own;
+    config.loop = &own;
     config.background = 1;
     return simulator != NULL ? p2p_simulator_node(simulator, &self->node, &config)
                              : p2p_node_new(&self->node, &config);
@@ -132,7 +132,7 @@ p2pi_all_to_all_next_page(const p2pi_all_to_all *self)
 p2p_status
 p2pi_all_to_all_send_page(p2pi_all_to_all *self)
 {
-    return p2p_node_layer(self->node, --self->unsent);
+    return p2p_node_submit_layer(self->node, --self->unsent);
 }
 
 bool

@@ -15,7 +15,7 @@ typedef struct {
 } attack_param;
 
 typedef struct {
-    p2p_entry entry;
+    p2p_component_info entry;
     p2pi_tactic tactic;
     size_t min_honest; /* number of honest vectors that the attack needs */
     p2p_status (*apply)(const attack_param *p, const p2pi_attack_scene *scene, p2p_vec out);
@@ -432,7 +432,7 @@ static const attack_table tables[] = {
 
 static const attack_table honest_vectors = { .tactic = P2PI_TACTIC_NONE, .apply = own };
 
-const p2p_entry *
+const p2p_component_info *
 p2pi_attack_entry(size_t i)
 {
     return i < sizeof tables / sizeof *tables ? &tables[i].entry : NULL;

@@ -70,7 +70,7 @@ enum {
 };
 
 /** Entry i of the list of attacks, or NULL after the last one. */
-const p2p_entry *p2pi_attack_entry(size_t i);
+const p2p_component_info *p2pi_attack_entry(size_t i);
 
 /** Parse specs that are joined by "+", such as "stop+sign-flip:scale=5". P2P_EPARSE, P2P_EINVAL, P2P_ENOMEM. */
 p2p_status p2pi_attack_new(p2pi_attack **out, const char *spec);

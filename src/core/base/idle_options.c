@@ -7,7 +7,7 @@
 #include "core/base/option_value.h"
 #include "core/base/spec.h"
 
-#include <p2popt/method.h>
+#include <p2popt/unstable/method.h>
 #include <string.h>
 
 #define MOMENTS "adam|adamw|amsgrad|adam-amsgrad|lamb|lans"
@@ -60,7 +60,7 @@ static const rule rules[] = {
 };
 
 static p2p_status
-check_rule(const rule *r, const char *family, const p2p_entry *entry, const void *param)
+check_rule(const rule *r, const char *family, const p2p_component_info *entry, const void *param)
 {
     const p2p_option *o = p2pi_option_find(entry->options, p2pi_span_of(r->key));
     const p2p_option *with = p2pi_option_find(entry->options, p2pi_span_of(r->with));
@@ -80,7 +80,7 @@ check_rule(const rule *r, const char *family, const p2p_entry *entry, const void
 }
 
 p2p_status
-p2pi_idle_options_check(const char *family, const p2p_entry *entry, const void *param)
+p2pi_idle_options_check(const char *family, const p2p_component_info *entry, const void *param)
 {
     for (const rule *r = rules; entry->options != NULL && r < rules + sizeof rules / sizeof *rules; r++)
         if (r->member == NULL || strcmp(r->member, entry->name) == 0)
@@ -89,7 +89,7 @@ p2pi_idle_options_check(const char *family, const p2p_entry *entry, const void *
 }
 
 p2p_status
-p2p_options_parse(const char *family, const p2p_entry *entry, const char *text, void *param)
+p2p_options_parse(const char *family, const p2p_component_info *entry, const char *text, void *param)
 {
     P2P_TRY(p2pi_spec_parse(family, entry, p2pi_span_of(text), param));
     return p2pi_idle_options_check(family, entry, param);

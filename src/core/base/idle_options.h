@@ -7,6 +7,6 @@
 #include <p2popt/option.h>
 
 /** P2P_EINVAL if an option in param differs from its default, but has no effect. The error names the other option. */
-p2p_status p2pi_idle_options_check(const char *family, const p2p_entry *entry, const void *param);
+p2p_status p2pi_idle_options_check(const char *family, const p2p_component_info *entry, const void *param);
 
 #endif

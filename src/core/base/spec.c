@@ -35,7 +35,7 @@ p2pi_spec_has_key(p2pi_span options, const char *key)
 }
 
 static p2p_status
-unknown_name(const char *family, p2pi_span name, const p2p_entry *(*at)(size_t))
+unknown_name(const char *family, p2pi_span name, const p2p_component_info *(*at)(size_t))
 {
     const int shown = (int)(name.len > 80 ? 80 : name.len);
     p2p_suggestion best = { 0 };
@@ -55,7 +55,7 @@ unknown_name(const char *family, p2pi_span name, const p2p_entry *(*at)(size_t))
 }
 
 p2p_status
-p2pi_spec_find(const char *family, p2pi_span name, const p2p_entry *(*at)(size_t), size_t *index)
+p2pi_spec_find(const char *family, p2pi_span name, const p2p_component_info *(*at)(size_t), size_t *index)
 {
     const char *own = p2pi_name_for_common(family, name);
 
@@ -71,7 +71,7 @@ p2pi_spec_find(const char *family, p2pi_span name, const p2p_entry *(*at)(size_t
 }
 
 static const p2p_option *
-find_key(const p2p_entry *entry, p2pi_span key)
+find_key(const p2p_component_info *entry, p2pi_span key)
 {
     const p2p_option *option = p2pi_option_find(entry->options, key);
     const char *own = p2pi_name_for_common("option", key);
@@ -80,7 +80,7 @@ find_key(const p2p_entry *entry, p2pi_span key)
 }
 
 static p2p_status
-unknown_key(const char *family, const p2p_entry *entry, p2pi_span key)
+unknown_key(const char *family, const p2p_component_info *entry, p2pi_span key)
 {
     p2p_suggestion best = { 0 };
     char all[512] = "";
@@ -100,7 +100,7 @@ unknown_key(const char *family, const p2p_entry *entry, p2pi_span key)
 }
 
 p2p_status
-p2pi_spec_parse(const char *family, const p2p_entry *entry, p2pi_span options, void *param)
+p2pi_spec_parse(const char *family, const p2p_component_info *entry, p2pi_span options, void *param)
 {
     uint64_t seen = 0;
     const p2p_option *o;
@@ -140,7 +140,7 @@ needs_parentheses(const char *text)
 }
 
 void
-p2pi_spec_format(const p2p_entry *entry, const void *param, char *text, size_t cap)
+p2pi_spec_format(const p2p_component_info *entry, const void *param, char *text, size_t cap)
 {
     const p2p_option *o;
     char separator = ':';
@@ -161,7 +161,7 @@ p2pi_spec_format(const p2p_entry *entry, const void *param, char *text, size_t c
 }
 
 p2p_status
-p2pi_spec_fill(p2p_spec *out, const char *canonical, const p2p_entry *row, unsigned traits)
+p2pi_spec_fill(p2p_spec *out, const char *canonical, const p2p_component_info *row, unsigned traits)
 {
     *out = (p2p_spec){ "", row, traits };
     if (strlen(canonical) >= sizeof out->s)
@@ -172,7 +172,8 @@ p2pi_spec_fill(p2p_spec *out, const char *canonical, const p2p_entry *row, unsig
 }
 
 p2p_status
-p2pi_spec_read(const char *family, const p2p_entry *(*at)(size_t), const char *text, p2p_spec *out, size_t *index)
+p2pi_spec_read(const char *family, const p2p_component_info *(*at)(size_t), const char *text, p2p_spec *out,
+               size_t *index)
 {
     char canonical[P2PI_SPEC_MAX];
     p2pi_span name, options;

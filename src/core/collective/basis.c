@@ -70,7 +70,7 @@ static p2p_status
 accept_root(p2pi_transfer *transfer, size_t member, p2pi_message message)
 {
     p2pi_basis *self = transfer->owner;
-    const p2p_env env = p2pi_transfer_env(transfer, transfer->group->member[member].node, 0);
+    const p2p_message_context env = p2pi_transfer_env(transfer, transfer->group->member[member].node, 0);
 
     P2P_TRY(p2p_compressor_decode(transfer->compressor, &env, message.bytes, message.len, self->packed));
     keep(self, member);
@@ -135,7 +135,7 @@ p2pi_basis_send(p2pi_comm *comm, p2pi_direction direction)
         return P2P_OK;
     self->sent = true;
     P2P_TRY(p2pi_hop_use(&comm->hop, self->transfer, direction));
-    P2P_TRY(p2pi_transfer_encode(self->transfer, p2p_view_of(self->packed), p2p_nothing));
+    P2P_TRY(p2pi_transfer_encode(self->transfer, p2p_view_of(self->packed), P2P_NO_VECTOR));
     self->transfer->nominal = 0; /* papers do not count it */
     return P2P_OK;
 }
@@ -168,13 +168,13 @@ p2pi_basis_encode(p2pi_transfer *transfer, p2p_view x)
 
     P2P_TRY(weigh(transfer, transfer->group->degree));
     multiply(self, self->inverse, x, self->entered);
-    P2P_TRY(p2pi_transfer_encode(transfer, p2p_view_of(self->entered), p2p_nothing));
+    P2P_TRY(p2pi_transfer_encode(transfer, p2p_view_of(self->entered), P2P_NO_VECTOR));
     leave_basis(transfer, transfer->group->degree, p2pi_state_at(&transfer->decoded, transfer->group->degree));
     return P2P_OK;
 }
 
 p2p_status
-p2pi_basis_encode_for(p2pi_transfer *transfer, size_t neighbour, const p2p_env *env, p2p_view x)
+p2pi_basis_encode_for(p2pi_transfer *transfer, size_t neighbour, const p2p_message_context *env, p2p_view x)
 {
     const p2pi_basis *self = transfer->owner;
 
@@ -184,7 +184,7 @@ p2pi_basis_encode_for(p2pi_transfer *transfer, size_t neighbour, const p2p_env *
 }
 
 p2p_status
-p2pi_basis_decode(const p2pi_transfer *transfer, const p2p_env *env, p2pi_message message, p2p_vec y)
+p2pi_basis_decode(const p2pi_transfer *transfer, const p2p_message_context *env, p2pi_message message, p2p_vec y)
 {
     P2P_TRY(weigh(transfer, transfer->group->degree));
     P2P_TRY(p2p_compressor_decode(transfer->compressor, env, message.bytes, message.len, y));

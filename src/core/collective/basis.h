@@ -18,9 +18,11 @@ p2p_status p2pi_basis_send(p2pi_comm *comm, p2pi_direction direction);
 /* For transfers with P2PI_DECODED whose owner is the basis. */
 p2p_status p2pi_basis_encode(p2pi_transfer *transfer, p2p_view x);
 /** As p2pi_transfer_encode_for. */
-p2p_status p2pi_basis_encode_for(p2pi_transfer *transfer, size_t neighbour, const p2p_env *env, p2p_view x);
+p2p_status p2pi_basis_encode_for(p2pi_transfer *transfer, size_t neighbour, const p2p_message_context *env,
+                                 p2p_view x);
 /** y = the vector in a message of this node. */
-p2p_status p2pi_basis_decode(const p2pi_transfer *transfer, const p2p_env *env, p2pi_message message, p2p_vec y);
+p2p_status p2pi_basis_decode(const p2pi_transfer *transfer, const p2p_message_context *env, p2pi_message message,
+                             p2p_vec y);
 p2pi_accept_fn p2pi_basis_accept;
 
 #endif

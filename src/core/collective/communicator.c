@@ -25,7 +25,7 @@ p2pi_comm_init(p2pi_comm *self, p2p_vec x, const char *aggregator, const char *c
 p2p_status
 p2pi_comm_compressor(const p2pi_comm *self, const char *spec, size_t dim, p2p_compressor **out)
 {
-    const p2p_shape shape = { dim > 0 ? dim : self->shape.dim, self->shape.type, self->group.nodes };
+    const p2p_vector_shape shape = { dim > 0 ? dim : self->shape.dim, self->shape.type, self->group.nodes };
     p2pi_layers layers = { 0 };
 
     if (shape.dim == self->shape.dim)

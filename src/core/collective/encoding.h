@@ -10,7 +10,7 @@
 p2p_status p2pi_encoding_open(p2p_collective *c, const p2p_collective_config *config, p2pi_transfer model);
 /** Allocate the compression error, or the references of all members. */
 p2p_status p2pi_encoding_open_memory(p2p_collective *c, const p2p_collective_config *config);
-/** Add the message for x to the hop. x may be p2p_nothing. change: as in p2pi_route. */
+/** Add the message for x to the hop. x may be P2P_NO_VECTOR. change: as in p2pi_route. */
 p2p_status p2pi_encoding_send(p2p_collective *c, p2pi_direction direction, p2p_view x, bool change);
 /** Add the messages of this stage to the references, until they have moved by `to` times the messages. */
 p2p_status p2pi_encoding_move(p2p_collective *c, double to);

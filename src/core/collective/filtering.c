@@ -13,7 +13,7 @@ filter_of(const p2p_collective *c)
 {
     static const p2p_filter none = { 0 };
 
-    return c->comm->filter != NULL && !(c->flags & P2P_NUMBER) ? c->comm->filter : &none;
+    return c->comm->filter != NULL && !(c->flags & P2P_COLLECTIVE_NUMBER) ? c->comm->filter : &none;
 }
 
 /* The memory of c->filtered.x holds x, F(x) and, for exchanges (P2PI_DATED), x - F(x) for each neighbour. */
@@ -56,7 +56,7 @@ p2pi_filter_open(p2p_collective *c)
     const bool self = (f->flags & P2P_FILTER_SELF) != 0;
     const size_t vectors = DIFFERENCES + (keeps_differences(c) ? c->comm->group.degree : 0);
 
-    if (c->comm->filter != NULL && (c->flags & P2P_SUMMED) && !self)
+    if (c->comm->filter != NULL && (c->flags & P2P_COLLECTIVE_SUMMED) && !self)
         return p2p_fail(P2P_ENOTSUP,
                         "%s: method \"%s\" does not send vectors to its neighbours in synchronous rounds", name,
                         c->comm->method);
@@ -65,13 +65,13 @@ p2pi_filter_open(p2p_collective *c)
     P2P_TRY(p2pi_comm_vector(c->comm, (self ? 1 : vectors) * c->shape.dim, &c->filtered.x));
     if (self)
         return P2P_OK;
-    if ((c->flags & P2P_EACH) && p2pi_group_is_root(&c->comm->group))
+    if ((c->flags & P2P_COLLECTIVE_EACH) && p2pi_group_is_root(&c->comm->group))
         return p2p_fail(P2P_ENOTSUP, "%s: the server of method \"%s\" sends a separate vector to each node", name,
                         c->comm->method);
     c->filtered.x.dim = c->shape.dim;
     for (p2pi_transfer *t = c->transfers; t != NULL; t = t->next)
         P2P_TRY(open_personal(c, t));
-    if (c->references == NULL || c->references->at_neighbours != NULL || c->memory == P2P_STORED)
+    if (c->references == NULL || c->references->at_neighbours != NULL || c->memory == P2P_MEMORY_PER_NODE)
         return P2P_OK;
     return p2pi_state_add_at_neighbours(&c->comm->states, c->references);
 }
@@ -139,7 +139,7 @@ p2pi_filter_note(p2p_collective *c, p2p_view x, const p2pi_state *references)
 static p2p_status
 encode_for_neighbour(p2p_collective *c, size_t neighbour, p2p_vec changed)
 {
-    const p2p_env env = p2pi_transfer_env(c->used, c->comm->group.rank, c->used->doublings);
+    const p2p_message_context env = p2pi_transfer_env(c->used, c->comm->group.rank, c->used->doublings);
     const p2pi_state *h = c->filtered.references;
     const p2p_vec v = h != NULL ? p2pi_comm_scratch(c->comm, c->shape) : changed;
 
@@ -203,7 +203,7 @@ p2pi_filter_overhear(p2p_collective *c)
     const p2pi_state *h = c->filtered.references;
 
     if (!(filter_of(c)->flags & P2P_FILTER_HEARS) || filter_of(c)->observe == NULL ||
-        (c->flags & (P2P_SUMMED | P2P_RELAY)))
+        (c->flags & (P2P_COLLECTIVE_SUMMED | P2P_COLLECTIVE_RELAY)))
         return P2P_OK;
     for (size_t j = 0; j < g->degree; j++) {
         const p2p_vec v = h != NULL ? p2pi_state_of(h, j) : p2pi_comm_scratch(c->comm, c->shape);

@@ -46,7 +46,8 @@ p2pi_hop_use(p2pi_hop *self, p2pi_transfer *transfer, p2pi_direction direction)
     if (self->count == 0)
         self->group->direction = direction;
     else if (direction != self->group->direction && direction != P2PI_TO_ALL)
-        return p2p_fail(P2P_EINVAL, "p2p_send: the routes of this stage have different directions: use two stages");
+        return p2p_fail(P2P_EINVAL,
+                        "p2p_collective_send: the routes of this stage have different directions: use two stages");
     if (transfer->flags & P2PI_LOCAL)
         transfer->out = transfer->buffer;
     else if (transfer->out == NULL) {

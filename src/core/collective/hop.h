@@ -9,7 +9,7 @@ typedef struct {
     uint64_t bits;       /* of payloads, each message once */
     double bits_nominal; /* as papers count them */
     double vectors;      /* whole vectors that these bits stand for */
-    uint64_t overloads;  /* entries outside the range of a P2P_ABSOLUTE compressor */
+    uint64_t overloads;  /* entries outside the range of a P2P_COMPRESSOR_ABSOLUTE compressor */
     double computing;    /* seconds in gradients, if the engine measures them */
 } p2pi_counts;
 

@@ -16,7 +16,7 @@
 typedef struct pool_entry {
     struct pool_entry *next;
     p2p_compressor *compressor;
-    p2p_shape shape;
+    p2p_vector_shape shape;
     double error; /* as measured; NaN: not yet */
     int claimed;
     char key[]; /* the spec, as the caller gave it */
@@ -61,7 +61,8 @@ p2pi_pool_destroy(p2pi_pool **self)
 }
 
 static p2p_status
-add_compressor(pool_entry **list, const char *spec, p2pi_layers layers, const p2p_shape *shape, p2p_compressor **out)
+add_compressor(pool_entry **list, const char *spec, p2pi_layers layers, const p2p_vector_shape *shape,
+               p2p_compressor **out)
 {
     pool_entry *m = malloc(sizeof *m + strlen(spec) + 1);
     const p2p_status st =
@@ -78,7 +79,7 @@ add_compressor(pool_entry **list, const char *spec, p2pi_layers layers, const p2
 }
 
 static bool
-has_same_shape(const pool_entry *m, p2pi_layers layers, const p2p_shape *shape)
+has_same_shape(const pool_entry *m, p2pi_layers layers, const p2p_vector_shape *shape)
 {
     const p2pi_layers own = p2pi_layers_of(m->compressor);
 
@@ -103,7 +104,7 @@ share_scratch(p2pi_pool *self)
 }
 
 p2p_status
-p2pi_pool_compressor(p2pi_pool *self, const char *spec, p2pi_layers layers, const p2p_shape *shape,
+p2pi_pool_compressor(p2pi_pool *self, const char *spec, p2pi_layers layers, const p2p_vector_shape *shape,
                      p2p_compressor **out)
 {
     for (pool_entry *m = self->members; m != NULL; m = m->next)
@@ -118,7 +119,7 @@ p2pi_pool_compressor(p2pi_pool *self, const char *spec, p2pi_layers layers, cons
 }
 
 p2p_status
-p2pi_pool_private(p2pi_pool *self, const char *spec, const p2p_shape *shape, p2p_compressor **out)
+p2pi_pool_private(p2pi_pool *self, const char *spec, const p2p_vector_shape *shape, p2p_compressor **out)
 {
     return add_compressor(&self->private, spec, (p2pi_layers){ 0 }, shape, out);
 }
@@ -167,7 +168,7 @@ p2pi_pool_claim(p2pi_pool *self, p2p_compressor **compressor)
 {
     pool_entry *m = member_of(self, *compressor);
 
-    if (m->claimed++ == 0 || !(p2p_compressor_constants_of(*compressor)->traits & P2P_STATEFUL))
+    if (m->claimed++ == 0 || !(p2p_compressor_constants_of(*compressor)->traits & P2P_COMPRESSOR_STATEFUL))
         return P2P_OK;
     return p2pi_pool_second(self, *compressor, compressor);
 }

@@ -34,7 +34,7 @@ static const p2p_option awgn_options[] = {
 };
 
 enum { NONE, AWGN, CHANNELS };
-static const p2p_entry entries[CHANNELS] = {
+static const p2p_component_info entries[CHANNELS] = {
     [NONE] = { "none", "sums arrive without noise", NULL, NULL, 0 },
     [AWGN] = { "awgn", "the signals of all senders add up, with Gaussian noise", "arXiv:2310.13033", awgn_options,
                sizeof(awgn_param) },
@@ -49,7 +49,7 @@ struct p2pi_radio {
     int heard;
 };
 
-const p2p_entry *
+const p2p_component_info *
 p2pi_radio_entry(size_t i)
 {
     return i < CHANNELS ? &entries[i] : NULL;

@@ -14,7 +14,7 @@
 
 #include "core/base/arena.h"
 
-#include <p2popt/method.h>
+#include <p2popt/unstable/method.h>
 #include <p2popt/unstable/spec_traits.h>
 
 typedef struct p2pi_radio p2pi_radio;
@@ -30,7 +30,7 @@ typedef struct {
 } p2pi_loudness;
 
 /** Entry i of the family; NULL past the last. */
-const p2p_entry *p2pi_radio_entry(size_t i);
+const p2p_component_info *p2pi_radio_entry(size_t i);
 
 /** As p2p_spec_parse. */
 p2p_status p2pi_radio_spec(const char *text, p2p_spec *out);

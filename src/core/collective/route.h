@@ -22,11 +22,11 @@ typedef struct {
     p2p_status (*next_hop)(p2p_collective *c, size_t hop);
     /** Use the messages of a hop. May be NULL. */
     p2p_status (*end_hop)(p2p_collective *c, size_t hop);
-    /** z = the result, see p2p_receive. NULL: there is none. */
+    /** z = the result, see p2p_collective_receive. NULL: there is none. */
     p2p_status (*receive)(p2p_collective *c, p2p_vec z);
     /** Update the references after the stage. May be NULL. */
     p2p_status (*finish)(p2p_collective *c);
-    /** See p2p_laplacian. Only for gossip. */
+    /** See p2p_collective_laplacian. Only for gossip. */
     p2p_status (*laplacian)(p2p_collective *c, double gain, const p2pi_state *duals, p2pi_gossip_result out);
     /** Fill c->edges, see p2p_edges. Only for gossip. */
     p2p_status (*edges)(p2p_collective *c);
@@ -59,12 +59,12 @@ struct p2p_collective {
     p2pi_filtered filtered;
     p2p_edge *edges;      /* of gossip with innovation compression, by neighbour */
     void *own;            /* state of the route */
-    p2p_vec sent, result; /* P2P_ALL_REDUCE: vectors that outlast their hop. Straggler gossip: its Laplacian */
+    p2p_vec sent, result; /* P2P_ROUTE_ALL_REDUCE: vectors that outlast their hop. Straggler gossip: its Laplacian */
 
     /* This stage. */
     p2pi_transfer *used;         /* the transfer of the selected compressor */
     p2p_collective *next_active; /* in the order of sending */
-    bool active, arrived;        /* p2p_send was called; the messages have arrived */
+    bool active, arrived;        /* p2p_collective_send was called; the messages have arrived */
     double moved;                /* multiple of the messages that was added to the references */
 };
 

@@ -34,8 +34,8 @@ doubles_of_trailer(const p2pi_transfer *self)
 {
     if (!(self->flags & P2PI_DATED))
         return 0;
-    return 1 +
-           (!(self->flags & P2PI_RANGED) && (p2p_compressor_constants_of(self->compressor)->traits & P2P_ABSOLUTE));
+    return 1 + (!(self->flags & P2PI_RANGED) &&
+                (p2p_compressor_constants_of(self->compressor)->traits & P2P_COMPRESSOR_ABSOLUTE));
 }
 
 static size_t
@@ -114,14 +114,14 @@ p2pi_transfer_clear(p2pi_transfer *self)
 }
 
 /* Returns the compressor's environment for a sender: what seeds its random draws, and the range scale 2^doublings. */
-p2p_env
+p2p_message_context
 p2pi_transfer_env(const p2pi_transfer *self, uint32_t sender, unsigned doublings)
 {
-    return (p2p_env){ .seed = self->group->seed,
-                      .node = self->drawer > 0 ? self->drawer : sender,
-                      .round = self->group->round,
-                      .slot = self->stream,
-                      .scale = doublings > 0 ? ldexp(self->scale, (int)doublings) : self->scale };
+    return (p2p_message_context){ .seed = self->group->seed,
+                                  .node = self->drawer > 0 ? self->drawer : sender,
+                                  .round = self->group->round,
+                                  .slot = self->stream,
+                                  .scale = doublings > 0 ? ldexp(self->scale, (int)doublings) : self->scale };
 }
 
 /* ---- the trailer */
@@ -183,10 +183,10 @@ p2pi_transfer_weight(const p2pi_transfer *self, p2pi_message mine, p2pi_message 
     return (double)fminf(p2pi_transfer_tag(self, mine, 0), p2pi_transfer_tag(self, theirs, 0));
 }
 
-p2p_env
+p2p_message_context
 p2pi_transfer_unwrap(const p2pi_transfer *self, uint32_t sender, p2pi_message *message)
 {
-    p2p_env env = p2pi_transfer_env(self, sender, message->doublings);
+    p2p_message_context env = p2pi_transfer_env(self, sender, message->doublings);
 
     if (self->flags & P2PI_RANGED)
         env.scale = (double)p2pi_transfer_tag(self, *message, self->tag_count);
@@ -203,8 +203,8 @@ p2pi_transfer_unwrap(const p2pi_transfer *self, uint32_t sender, p2pi_message *m
  * Returns env with the quantiser's range fitted to x, if the message carries a range. The range is rounded to a
  * float. A compressor without a finite range, such as a threshold, gets half of the largest entry.
  */
-static p2p_env
-fit_range(const p2pi_transfer *self, p2p_env env, p2p_view x)
+static p2p_message_context
+fit_range(const p2pi_transfer *self, p2p_message_context env, p2p_view x)
 {
     if ((self->flags & P2PI_RANGED) || (self->fits && doubles_of_trailer(self) > RANGE)) {
         const double held = p2p_compressor_constants_of(self->compressor)->range;
@@ -217,7 +217,7 @@ fit_range(const p2pi_transfer *self, p2p_env env, p2p_view x)
 
 /* Append the trailer to the len bytes of a message. Returns the new length. */
 static size_t
-wrap(const p2pi_transfer *self, const p2p_env *env, uint8_t *bytes, size_t len)
+wrap(const p2pi_transfer *self, const p2p_message_context *env, uint8_t *bytes, size_t len)
 {
     const double doubles[DOUBLES_MAX] = { [GAIN] = self->gain, [RANGE] = self->fits ? -env->scale : env->scale };
     const size_t floats = floats_of_trailer(self) * sizeof(float);
@@ -262,7 +262,7 @@ check_trailer(const p2pi_transfer *self, p2pi_message message)
 static p2p_status
 decode(const p2pi_transfer *self, size_t member, p2pi_message message, p2p_vec y)
 {
-    const p2p_env env = p2pi_transfer_unwrap(self, self->group->member[member].node, &message);
+    const p2p_message_context env = p2pi_transfer_unwrap(self, self->group->member[member].node, &message);
 
     return p2p_compressor_decode(self->compressor, &env, message.bytes, message.len, y);
 }
@@ -272,7 +272,7 @@ decode(const p2pi_transfer *self, size_t member, p2pi_message message, p2p_vec y
  * one. Also sets the environment for decoding it.
  */
 static p2pi_message
-fastest_form(const p2pi_transfer *self, size_t member, p2p_env *env)
+fastest_form(const p2pi_transfer *self, size_t member, p2p_message_context *env)
 {
     p2pi_message message = self->message[member];
 
@@ -315,7 +315,7 @@ encode_plain(const p2pi_transfer *self, p2p_view x, p2p_view h, size_t *len)
 p2p_status
 p2pi_transfer_encode(p2pi_transfer *self, p2p_view x, p2p_view h)
 {
-    const p2p_env env = fit_range(self, p2pi_transfer_env(self, self->group->rank, self->doublings), x);
+    const p2p_message_context env = fit_range(self, p2pi_transfer_env(self, self->group->rank, self->doublings), x);
     const size_t own = self->group->degree;
     p2pi_echo echo = { .symbols = self->echo != NULL ? self->echo[own].symbols : NULL };
     size_t len;
@@ -338,10 +338,10 @@ p2pi_transfer_encode(p2pi_transfer *self, p2p_view x, p2p_view h)
 }
 
 p2p_status
-p2pi_transfer_encode_for(p2pi_transfer *self, size_t neighbour, const p2p_env *env, p2p_view x)
+p2pi_transfer_encode_for(p2pi_transfer *self, size_t neighbour, const p2p_message_context *env, p2p_view x)
 {
     uint8_t *out = self->personal.bytes + neighbour * self->bound;
-    const p2p_env fitted = fit_range(self, *env, x);
+    const p2p_message_context fitted = fit_range(self, *env, x);
     size_t len;
     const p2p_status st = p2p_compressor_encode(self->personal.compressor, x, &fitted, out, self->bound, &len);
 
@@ -391,8 +391,8 @@ p2p_status
 p2pi_transfer_accept(p2pi_transfer *self, size_t member, p2pi_message message)
 {
     const unsigned most =
-        p2p_compressor_constants_of(self->compressor)->traits & P2P_ABSOLUTE ? P2PI_DOUBLINGS_MAX : 0;
-    p2p_env env;
+        p2p_compressor_constants_of(self->compressor)->traits & P2P_COMPRESSOR_ABSOLUTE ? P2PI_DOUBLINGS_MAX : 0;
+    p2p_message_context env;
 
     P2PI_ASSERT(member < self->group->degree);
     if (message.doublings > most)
@@ -429,7 +429,7 @@ p2pi_transfer_add(const p2pi_transfer *self, size_t member, double a, p2p_vec y)
 {
     const void *reals = p2pi_transfer_reals(self, member);
     p2pi_message message;
-    p2p_env env;
+    p2p_message_context env;
 
     if (reals != NULL)
         p2pi_gossip_update(y, a, reals);
@@ -449,7 +449,7 @@ p2pi_transfer_get(const p2pi_transfer *self, size_t member, p2p_vec y)
     else if (self->message[member].len == 0)
         p2p_vec_zero(y);
     else {
-        p2p_env env;
+        p2p_message_context env;
         const p2pi_message message = fastest_form(self, member, &env);
 
         return p2p_compressor_decode(self->compressor, &env, message.bytes, message.len, y);

@@ -15,7 +15,7 @@
 #include "core/collective/named_state.h"
 #include "core/compress/echo.h"
 
-#include <p2popt/method.h>
+#include <p2popt/unstable/method.h>
 #include <stdbool.h>
 
 enum { P2PI_DOUBLINGS_MAX = 64, P2PI_SHORT_VECTOR = 4096 /* entries */ };
@@ -72,7 +72,7 @@ struct p2pi_transfer {
     p2pi_state decoded; /* one vector for each member; count 0: none */
     p2pi_personal personal;
     p2pi_echo *echo; /* of each member; NULL: none */
-    double scale;    /* range of a P2P_ABSOLUTE compressor in this round, before doublings */
+    double scale;    /* range of a P2P_COMPRESSOR_ABSOLUTE compressor in this round, before doublings */
     unsigned doublings;
     float tags[P2P_TAGS_MAX]; /* for the messages of this node */
     double gain;              /* as well, with P2PI_DATED */
@@ -92,16 +92,16 @@ p2p_status p2pi_transfer_init(p2pi_transfer *self, p2pi_group *group, p2pi_arena
 p2p_status p2pi_transfer_init_personal(p2pi_transfer *self, p2p_compressor *compressor, p2pi_arena *arena);
 /** Forget the messages of the last hop. */
 void p2pi_transfer_clear(p2pi_transfer *self);
-p2p_env p2pi_transfer_env(const p2pi_transfer *self, uint32_t sender, unsigned doublings);
+p2p_message_context p2pi_transfer_env(const p2pi_transfer *self, uint32_t sender, unsigned doublings);
 /** Remove the trailer from a checked message that is not empty. Returns the environment that decodes the rest. */
-p2p_env p2pi_transfer_unwrap(const p2pi_transfer *self, uint32_t sender, p2pi_message *message);
+p2p_message_context p2pi_transfer_unwrap(const p2pi_transfer *self, uint32_t sender, p2pi_message *message);
 /** Returns tag i of a checked message that is not empty. */
 float p2pi_transfer_tag(const p2pi_transfer *self, p2pi_message message, size_t i);
 /** Returns the restart cycle of such a message. */
 uint32_t p2pi_transfer_cycle(const p2pi_transfer *self, p2pi_message message);
 /** Returns true if a validated message is non-empty and belongs to this node's restart cycle. */
 bool p2pi_transfer_counts(const p2pi_transfer *self, p2pi_message message);
-/** Returns the factor of w_ij for P2P_WEIGHTED, from the two messages of an edge. It is 0 unless both count. */
+/** Returns the factor of w_ij for P2P_COLLECTIVE_WEIGHTED, from the two messages of an edge. It is 0 unless both count. */
 double p2pi_transfer_weight(const p2pi_transfer *self, p2pi_message mine, p2pi_message theirs);
 
 /** Returns the gain in a checked message of a transfer with P2PI_DATED. */
@@ -116,7 +116,8 @@ void p2pi_transfer_put(p2pi_transfer *self, size_t len, double nominal, double v
  */
 p2p_status p2pi_transfer_encode(p2pi_transfer *self, p2p_view x, p2p_view h);
 /** The message for one neighbour is C(x). Errors as above. */
-p2p_status p2pi_transfer_encode_for(p2pi_transfer *self, size_t neighbour, const p2p_env *env, p2p_view x);
+p2p_status p2pi_transfer_encode_for(p2pi_transfer *self, size_t neighbour, const p2p_message_context *env,
+                                    p2p_view x);
 /** Let an earlier message of this node take the place of the current one. Its bytes are borrowed. */
 p2p_status p2pi_transfer_recall(p2pi_transfer *self, p2pi_message message);
 /** Returns the message of this node for a neighbour. */

@@ -14,7 +14,7 @@
 #include <string.h>
 
 size_t
-p2pi_collective_stages(p2p_compressor *self, const p2p_env *env, const p2pi_stage **stages)
+p2pi_collective_stages(p2p_compressor *self, const p2p_message_context *env, const p2pi_stage **stages)
 {
     p2pi_codec *c = p2pi_compressor_codec(self);
 
@@ -41,7 +41,7 @@ p2pi_collective_stages_max(p2p_compressor *self)
 }
 
 p2p_status
-p2pi_collective_emit(p2p_compressor *self, size_t stage, p2p_view x, const p2p_env *env, uint8_t *buf)
+p2pi_collective_emit(p2p_compressor *self, size_t stage, p2p_view x, const p2p_message_context *env, uint8_t *buf)
 {
     p2pi_codec *c = p2pi_compressor_codec(self);
     unsigned flush;
@@ -59,7 +59,7 @@ p2pi_collective_emit(p2p_compressor *self, size_t stage, p2p_view x, const p2p_e
 }
 
 p2p_status
-p2pi_collective_absorb(p2p_compressor *self, size_t stage, const p2p_env *env, const uint8_t *buf)
+p2pi_collective_absorb(p2p_compressor *self, size_t stage, const p2p_message_context *env, const uint8_t *buf)
 {
     p2pi_codec *c = p2pi_compressor_codec(self);
     p2p_status st = c->scheme->absorb(c, stage, env, buf);
@@ -69,7 +69,7 @@ p2pi_collective_absorb(p2p_compressor *self, size_t stage, const p2p_env *env, c
 }
 
 p2p_status
-p2pi_collective_finish(p2p_compressor *self, const p2p_env *env, p2p_vec y, p2p_vec residual)
+p2pi_collective_finish(p2p_compressor *self, const p2p_message_context *env, p2p_vec y, p2p_vec residual)
 {
     p2pi_codec *c = p2pi_compressor_codec(self);
     unsigned flush;

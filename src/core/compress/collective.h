@@ -15,7 +15,7 @@
 p2pi_codec *p2pi_compressor_codec(p2p_compressor *self);
 
 /** Stages of the round, before its first emit; *stages is owned by self. */
-size_t p2pi_collective_stages(p2p_compressor *self, const p2p_env *env, const p2pi_stage **stages);
+size_t p2pi_collective_stages(p2p_compressor *self, const p2p_message_context *env, const p2pi_stage **stages);
 
 /** Equal parts of a stage of that round, such as the columns of a factor. */
 size_t p2pi_collective_blocks(p2p_compressor *self, size_t stage);
@@ -32,7 +32,8 @@ size_t p2pi_collective_stages_max(p2p_compressor *self);
  * @param buf the stage's bytes.
  * @return P2P_OK; P2P_EINVAL as p2p_compressor_encode; P2P_ENOTSUP for a stage of P2PI_REDUCE_NONE.
  */
-p2p_status p2pi_collective_emit(p2p_compressor *self, size_t stage, p2p_view x, const p2p_env *env, uint8_t *buf);
+p2p_status p2pi_collective_emit(p2p_compressor *self, size_t stage, p2p_view x, const p2p_message_context *env,
+                                uint8_t *buf);
 
 /**
  * into = into op other, element by element. Sums of integers are the same in any order; sums of reals are not, so
@@ -48,9 +49,10 @@ void p2pi_stage_reduce(const p2pi_stage *stage, p2p_dtype type, size_t from, siz
  * Absorb the result of the reduction. buf must remain valid until finish. Returns P2P_EPROTO if no valid inputs could
  * have produced it.
  */
-p2p_status p2pi_collective_absorb(p2p_compressor *self, size_t stage, const p2p_env *env, const uint8_t *buf);
+p2p_status p2pi_collective_absorb(p2p_compressor *self, size_t stage, const p2p_message_context *env,
+                                  const uint8_t *buf);
 
 /** y = what all nodes hold now, the mean of C(x) over nodes; residual = x - own C(x), or no data. */
-p2p_status p2pi_collective_finish(p2p_compressor *self, const p2p_env *env, p2p_vec y, p2p_vec residual);
+p2p_status p2pi_collective_finish(p2p_compressor *self, const p2p_message_context *env, p2p_vec y, p2p_vec residual);
 
 #endif

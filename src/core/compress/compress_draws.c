@@ -10,20 +10,20 @@
 enum { COMP = 16, SLOT = 256 };
 
 p2p_random
-p2pi_draw(const p2p_env *env, unsigned comp)
+p2pi_draw(const p2p_message_context *env, unsigned comp)
 {
     return p2p_random_open(env->seed, env->node, env->round, P2P_STREAM_COMPRESS + COMP * comp + SLOT * env->slot);
 }
 
 p2p_random
-p2pi_draw_shared(const p2p_env *env, unsigned comp)
+p2pi_draw_shared(const p2p_message_context *env, unsigned comp)
 {
     return p2p_random_open(env->seed, P2P_NODE_SHARED, env->round,
                            P2P_STREAM_SHARED + COMP * comp + SLOT * env->slot);
 }
 
 void
-p2pi_draw_dithers_at(const p2p_env *env, unsigned comp, unsigned bits, size_t at, p2p_vec u)
+p2pi_draw_dithers_at(const p2p_message_context *env, unsigned comp, unsigned bits, size_t at, p2p_vec u)
 {
     uint32_t word[P2PI_CHUNK];
 
@@ -35,7 +35,8 @@ p2pi_draw_dithers_at(const p2p_env *env, unsigned comp, unsigned bits, size_t at
  * Seeks to the random word of entry `at`, so that the dithers do not depend on how the vector is divided into chunks.
  */
 void
-p2pi_draw_dither_words(const p2p_env *env, unsigned comp, unsigned bits, size_t at, size_t n, uint32_t *word)
+p2pi_draw_dither_words(const p2p_message_context *env, unsigned comp, unsigned bits, size_t at, size_t n,
+                       uint32_t *word)
 {
     const size_t per_word = 32 / bits;
     p2p_random r = p2pi_draw(env, comp);

@@ -12,14 +12,15 @@
 #include <p2popt/random.h>
 
 /** The stream of one part of a compressor in one message. */
-p2p_random p2pi_draw(const p2p_env *env, unsigned comp);
-p2p_random p2pi_draw_shared(const p2p_env *env, unsigned comp);
+p2p_random p2pi_draw(const p2p_message_context *env, unsigned comp);
+p2p_random p2pi_draw_shared(const p2p_message_context *env, unsigned comp);
 
 /** The dithers at .. at + u.dim - 1 of a part's stream, in [0, 1). bits is 24, 16 or 8. `at` is a multiple of 4. */
-void p2pi_draw_dithers_at(const p2p_env *env, unsigned comp, unsigned bits, size_t at, p2p_vec u);
+void p2pi_draw_dithers_at(const p2p_message_context *env, unsigned comp, unsigned bits, size_t at, p2p_vec u);
 
 /** The same n dithers as words: p2pi_spread_dithers. */
-void p2pi_draw_dither_words(const p2p_env *env, unsigned comp, unsigned bits, size_t at, size_t n, uint32_t *word);
+void p2pi_draw_dither_words(const p2p_message_context *env, unsigned comp, unsigned bits, size_t at, size_t n,
+                            uint32_t *word);
 
 /** Scratch for drawing k of d without replacement. The marks are zero between draws. */
 typedef struct {

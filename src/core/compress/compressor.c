@@ -3,6 +3,7 @@
  * copy of a message without entropy coding, which is faster to decode (echo.h). */
 #include <p2popt/compressor.h>
 #include <p2popt/internal/compressor_frames.h>
+#include <p2popt/unstable/method_details.h>
 
 #include "core/base/fail.h"
 #include "core/base/numeric/flush.h"
@@ -23,7 +24,7 @@ struct p2p_compressor {
 static bool
 is_reducible(p2pi_codec *c)
 {
-    static const p2p_env first = { .scale = 1 };
+    static const p2p_message_context first = { .scale = 1 };
 
     if (c->scheme->stages != NULL)
         c->scheme->stages(c, &first);
@@ -31,7 +32,7 @@ is_reducible(p2pi_codec *c)
 }
 
 static p2p_status
-open_codec(p2p_compressor *self, const char *spec, const p2p_shape *shape, p2pi_layers layers)
+open_codec(p2p_compressor *self, const char *spec, const p2p_vector_shape *shape, p2pi_layers layers)
 {
     const size_t count = strstr(spec, "layers(") != NULL ? layers.count : 0;
     p2p_layer *copy = p2pi_arena_array(self->arena, count, sizeof *copy);
@@ -45,7 +46,7 @@ open_codec(p2p_compressor *self, const char *spec, const p2p_shape *shape, p2pi_
 }
 
 p2p_status
-p2pi_compressor_layered(p2p_compressor **out, const char *spec, const p2p_shape *shape, p2pi_layers layers)
+p2pi_compressor_layered(p2p_compressor **out, const char *spec, const p2p_vector_shape *shape, p2pi_layers layers)
 {
     p2p_compressor *self;
     p2p_status st;
@@ -64,7 +65,7 @@ p2pi_compressor_layered(p2p_compressor **out, const char *spec, const p2p_shape 
     if (st != P2P_OK)
         goto fail;
     if (is_reducible(self->codec))
-        self->codec->info.constants.traits |= P2P_REDUCIBLE;
+        self->codec->info.constants.traits |= P2P_COMPRESSOR_REDUCIBLE;
     p2pi_codec_format(self->codec, self->spec, sizeof self->spec);
     *out = self;
     return P2P_OK;
@@ -74,7 +75,7 @@ fail:
 }
 
 p2p_status
-p2p_compressor_new(p2p_compressor **out, const char *spec, const p2p_shape *shape)
+p2p_compressor_new(p2p_compressor **out, const char *spec, const p2p_vector_shape *shape)
 {
     return p2pi_compressor_layered(out, spec, shape, (p2pi_layers){ 0 });
 }
@@ -134,7 +135,7 @@ p2p_compressor_state(const p2p_compressor *self, size_t index, const char **name
 static p2p_status
 check_vector(const p2p_compressor *self, size_t dim, p2p_dtype type)
 {
-    const p2p_shape *shape = &self->codec->shape;
+    const p2p_vector_shape *shape = &self->codec->shape;
 
     if (dim == shape->dim && type == shape->type)
         return P2P_OK;
@@ -152,7 +153,8 @@ check_capacity(const p2p_compressor *self, size_t cap, size_t needed)
 }
 
 p2p_status
-p2p_compressor_encode(p2p_compressor *self, p2p_view x, const p2p_env *env, uint8_t *buf, size_t cap, size_t *len)
+p2p_compressor_encode(p2p_compressor *self, p2p_view x, const p2p_message_context *env, uint8_t *buf, size_t cap,
+                      size_t *len)
 {
     unsigned flush;
     p2p_status st;
@@ -186,8 +188,8 @@ p2pi_echo_open(p2pi_echo *self, const p2p_compressor *compressor, p2pi_arena *ar
 }
 
 p2p_status
-p2pi_compressor_encode_with_echo(p2p_compressor *self, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *len,
-                                 p2pi_echo *echo)
+p2pi_compressor_encode_with_echo(p2p_compressor *self, p2p_view x, const p2p_message_context *env, uint8_t *buf,
+                                 size_t *len, p2pi_echo *echo)
 {
     p2p_status st;
 
@@ -199,7 +201,7 @@ p2pi_compressor_encode_with_echo(p2p_compressor *self, p2p_view x, const p2p_env
 }
 
 static p2p_status
-decode(p2p_compressor *self, const p2p_env *env, const uint8_t *buf, size_t len, const p2pi_target *t)
+decode(p2p_compressor *self, const p2p_message_context *env, const uint8_t *buf, size_t len, const p2pi_target *t)
 {
     unsigned flush = p2pi_flush_enter();
     p2p_status st = p2pi_codec_decode(self->codec, env, buf, len, t);
@@ -211,7 +213,7 @@ decode(p2p_compressor *self, const p2p_env *env, const uint8_t *buf, size_t len,
 }
 
 p2p_status
-p2p_compressor_decode(p2p_compressor *self, const p2p_env *env, const uint8_t *buf, size_t len, p2p_vec y)
+p2p_compressor_decode(p2p_compressor *self, const p2p_message_context *env, const uint8_t *buf, size_t len, p2p_vec y)
 {
     p2pi_target t = { .y = y, .add = false, .a = 1, .factor = 1, .trusted = false };
 
@@ -220,8 +222,8 @@ p2p_compressor_decode(p2p_compressor *self, const p2p_env *env, const uint8_t *b
 }
 
 p2p_status
-p2p_compressor_axpy(p2p_compressor *self, const p2p_env *env, const uint8_t *buf, size_t len, int trusted, double a,
-                    p2p_vec y)
+p2p_compressor_axpy(p2p_compressor *self, const p2p_message_context *env, const uint8_t *buf, size_t len, int trusted,
+                    double a, p2p_vec y)
 {
     p2pi_target t = { .y = y, .add = true, .a = a, .factor = 1, .trusted = trusted };
 
@@ -230,7 +232,7 @@ p2p_compressor_axpy(p2p_compressor *self, const p2p_env *env, const uint8_t *buf
 }
 
 p2p_status
-p2p_compressor_check(p2p_compressor *self, const p2p_env *env, const uint8_t *buf, size_t len)
+p2p_compressor_check(p2p_compressor *self, const p2p_message_context *env, const uint8_t *buf, size_t len)
 {
     p2pi_target t = { .y = { NULL, 0, P2P_F32 }, .add = false, .a = 1, .factor = 1, .trusted = false };
 
@@ -239,7 +241,7 @@ p2p_compressor_check(p2p_compressor *self, const p2p_env *env, const uint8_t *bu
 
 /* The echo has no space for the head of a message that is longer than the bound. */
 p2p_status
-p2pi_compressor_check_with_echo(p2p_compressor *self, const p2p_env *env, const uint8_t *buf, size_t len,
+p2pi_compressor_check_with_echo(p2p_compressor *self, const p2p_message_context *env, const uint8_t *buf, size_t len,
                                 p2pi_echo *echo)
 {
     p2p_status st;
@@ -275,7 +277,7 @@ p2p_compressor_weighted_error(const p2p_compressor *self, const double *diagonal
         *omega = error.omega;
         return error.weighted;
     }
-    *omega = c->info.constants.traits & P2P_LOSSLESS ? 0 : c->info.constants.omega;
+    *omega = c->info.constants.traits & P2P_COMPRESSOR_LOSSLESS ? 0 : c->info.constants.omega;
     if (p2pi_codec_traits(c) & P2PI_UNCORRELATED)
         return *omega * p2p_vec_norminf((p2p_view){ diagonal, c->shape.dim, P2P_F64 });
     return *omega * largest;
@@ -294,8 +296,8 @@ p2p_compressor_frame_extra(const p2p_compressor *self)
 }
 
 p2p_status
-p2p_compressor_frame(p2p_compressor *self, const p2p_env *env, const uint8_t *lean, size_t len, uint8_t *buf,
-                     size_t cap, size_t *frame_len)
+p2p_compressor_frame(p2p_compressor *self, const p2p_message_context *env, const uint8_t *lean, size_t len,
+                     uint8_t *buf, size_t cap, size_t *frame_len)
 {
     *frame_len = 0;
     P2P_TRY(check_capacity(self, cap, len + p2p_compressor_frame_extra(self)));
@@ -304,8 +306,8 @@ p2p_compressor_frame(p2p_compressor *self, const p2p_env *env, const uint8_t *le
 }
 
 p2p_status
-p2p_compressor_unframe(p2p_compressor *self, const p2p_env *env, const uint8_t *frame, size_t len, uint8_t *buf,
-                       size_t cap, size_t *lean_len)
+p2p_compressor_unframe(p2p_compressor *self, const p2p_message_context *env, const uint8_t *frame, size_t len,
+                       uint8_t *buf, size_t cap, size_t *lean_len)
 {
     size_t found;
     p2p_status st;

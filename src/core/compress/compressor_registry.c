@@ -39,7 +39,7 @@ p2pi_compressor_member(size_t i)
     return i - BUILT_IN < registered_count ? &registered[i - BUILT_IN].member : NULL;
 }
 
-const p2p_entry *
+const p2p_component_info *
 p2pi_compressor_entry(size_t i)
 {
     const p2pi_compressor_vt *member = p2pi_compressor_member(i);
@@ -68,7 +68,7 @@ p2pi_compressor_alias(p2pi_span name)
 }
 
 p2p_status
-p2p_compressor_register(const p2p_compressor_vt *table)
+p2p_compressor_register(const p2p_compressor_definition *table)
 {
     p2pi_custom_compressor own;
     const char *name;

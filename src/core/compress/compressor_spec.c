@@ -24,7 +24,7 @@ enum { DEEPEST = 4, OPERAND_COMP = 4 };
 
 /* The context in which a codec is opened. `comp` is its first random stream, and `depth` its nesting depth. */
 typedef struct {
-    const p2p_shape *shape; /* NULL: the text is only read */
+    const p2p_vector_shape *shape; /* NULL: the text is only read */
     p2pi_layers layers;
     p2pi_arena *arena;
     unsigned comp;
@@ -151,7 +151,7 @@ append_piece(char *text, p2pi_span piece, const char *separator)
 
 /* Separates the text in a scheme's parentheses into its own options and the specs of its operands. */
 static p2p_status
-sort_arguments(const p2p_entry *entry, p2pi_span inside, inner_specs *a)
+sort_arguments(const p2p_component_info *entry, p2pi_span inside, inner_specs *a)
 {
     p2pi_span piece;
 
@@ -277,7 +277,7 @@ open_span(p2pi_codec **out, p2pi_span spec, codec_place at)
 }
 
 p2p_status
-p2pi_codec_open_layered(p2pi_codec **out, const char *spec, const p2p_shape *shape, p2pi_layers layers,
+p2pi_codec_open_layered(p2pi_codec **out, const char *spec, const p2p_vector_shape *shape, p2pi_layers layers,
                         p2pi_arena *arena)
 {
     codec_place at = { .shape = shape, .layers = layers, .arena = arena, .comp = 0, .depth = 0 };
@@ -289,7 +289,7 @@ p2pi_codec_open_layered(p2pi_codec **out, const char *spec, const p2p_shape *sha
 }
 
 p2p_status
-p2pi_codec_open(p2pi_codec **out, const char *spec, const p2p_shape *shape, p2pi_arena *arena)
+p2pi_codec_open(p2pi_codec **out, const char *spec, const p2p_vector_shape *shape, p2pi_arena *arena)
 {
     return p2pi_codec_open_layered(out, spec, shape, (p2pi_layers){ 0 }, arena);
 }

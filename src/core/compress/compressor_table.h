@@ -84,22 +84,25 @@ typedef struct {
 static inline void
 p2pi_unbiased(p2p_compressor_constants *k, double omega)
 {
-    k->traits |= P2P_UNBIASED | P2P_RANDOM;
+    k->traits |= P2P_COMPRESSOR_UNBIASED | P2P_COMPRESSOR_RANDOM;
     k->omega = omega;
 }
 
 static inline void
 p2pi_contractive(p2p_compressor_constants *k, double delta)
 {
-    k->traits |= P2P_CONTRACTIVE;
+    k->traits |= P2P_COMPRESSOR_CONTRACTIVE;
     k->delta = delta;
 }
 
-/** Returns P2P_CORRELATED if a compressor inherits common errors of all nodes from this part, else 0. */
+/** Returns P2P_COMPRESSOR_CORRELATED if a compressor inherits common errors of all nodes from this part, else 0. */
 static inline unsigned
 p2pi_correlation(const p2p_compressor_constants *part)
 {
-    return part->traits & (P2P_LINEAR | P2P_CORRELATED) && !(part->traits & P2P_LOSSLESS) ? P2P_CORRELATED : 0;
+    return part->traits & (P2P_COMPRESSOR_LINEAR | P2P_COMPRESSOR_CORRELATED) &&
+                   !(part->traits & P2P_COMPRESSOR_LOSSLESS)
+               ? P2P_COMPRESSOR_CORRELATED
+               : 0;
 }
 
 /** Add the constants of a sparsifier that keeps each entry with probability p, and does not scale it. */
@@ -127,22 +130,23 @@ typedef struct {
 /** If one of the first five functions is NULL, the first operand does the work. Call them through operand.h. */
 typedef struct {
     /** buf[0..*len) = the message of x; buf holds c->info.bound bytes. Memory moves on only if it succeeds. */
-    p2p_status (*encode)(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *len);
+    p2p_status (*encode)(p2pi_codec *c, p2p_view x, const p2p_message_context *env, uint8_t *buf, size_t *len);
 
     /** Check the message and, when all of it is accepted, give the values to the target. P2P_EPROTO. */
-    p2p_status (*decode)(p2pi_codec *c, const p2p_env *env, const uint8_t *buf, size_t len, const p2pi_target *t);
+    p2p_status (*decode)(p2pi_codec *c, const p2p_message_context *env, const uint8_t *buf, size_t len,
+                         const p2pi_target *t);
 
     /** Between the message and the self-describing frame. NULL without an operand: the message is a frame. */
-    p2p_status (*frame)(p2pi_codec *c, const p2p_env *env, const uint8_t *lean, size_t len, uint8_t *buf,
+    p2p_status (*frame)(p2pi_codec *c, const p2p_message_context *env, const uint8_t *lean, size_t len, uint8_t *buf,
                         size_t *frame_len);
-    p2p_status (*unframe)(p2pi_codec *c, const p2p_env *env, const uint8_t *frame, size_t len, uint8_t *buf,
-                          size_t *lean_len);
+    p2p_status (*unframe)(p2pi_codec *c, const p2p_message_context *env, const uint8_t *frame, size_t len,
+                          uint8_t *buf, size_t *lean_len);
 
     /** Bits of an accepted message as papers count them. NULL without an operand: bits_nominal. */
     double (*nominal)(const p2pi_codec *c, const uint8_t *buf, size_t len);
 
     /** Set c->info.stage for the round. NULL: they are the same in every round. */
-    void (*stages)(p2pi_codec *c, const p2p_env *env);
+    void (*stages)(p2pi_codec *c, const p2p_message_context *env);
     /** Equal parts of a stage, one behind the other, that differ in size of entries: columns. NULL: one. */
     size_t (*blocks)(const p2pi_codec *c, size_t stage);
 
@@ -151,16 +155,16 @@ typedef struct {
      * passed in stage 0 and remains valid for as long as p2pi_collective_emit requires. absorb validates the data
      * from other nodes (P2P_EPROTO), and its buffer stays unchanged until finish.
      */
-    p2p_status (*emit)(p2pi_codec *c, size_t stage, p2p_view x, const p2p_env *env, uint8_t *buf);
-    p2p_status (*absorb)(p2pi_codec *c, size_t stage, const p2p_env *env, const uint8_t *buf);
+    p2p_status (*emit)(p2pi_codec *c, size_t stage, p2p_view x, const p2p_message_context *env, uint8_t *buf);
+    p2p_status (*absorb)(p2pi_codec *c, size_t stage, const p2p_message_context *env, const uint8_t *buf);
     /** y = the vector every node holds (the mean of what nodes sent); residual = x - own contribution, or no data. */
-    p2p_status (*finish)(p2pi_codec *c, const p2p_env *env, p2p_vec y, p2p_vec residual);
+    p2p_status (*finish)(p2pi_codec *c, const p2p_message_context *env, p2p_vec y, p2p_vec residual);
 } p2pi_scheme;
 
 /* ---- the vtable of a compressor */
 
 typedef struct {
-    p2p_entry entry;
+    p2p_component_info entry;
     uint8_t family;                              /* number in frames, never reused; 0: the operand's */
     const struct p2pi_sparsifier_vt *sparsifier; /* may be the first part of a pipeline */
     const struct p2pi_quantiser_vt *quantiser;   /* may be the last */
@@ -189,7 +193,7 @@ typedef struct {
 
 struct p2pi_codec {
     const p2pi_scheme *scheme;
-    p2p_shape shape;
+    p2p_vector_shape shape;
     p2pi_layers layers;
     p2pi_choice part[2]; /* a pipeline's sparsifier and quantiser; a scheme's own options in the first */
     p2pi_codec *operand[P2PI_OPERANDS_MAX];
@@ -204,10 +208,10 @@ struct p2pi_codec {
 
 /** Open the compressor that a spec names, in an arena; with shape NULL only read the text. P2P_EPARSE, P2P_EINVAL,
  * P2P_ENOMEM. */
-p2p_status p2pi_codec_open(p2pi_codec **out, const char *spec, const p2p_shape *shape, p2pi_arena *arena);
+p2p_status p2pi_codec_open(p2pi_codec **out, const char *spec, const p2p_vector_shape *shape, p2pi_arena *arena);
 /** As p2pi_codec_open, for a vector with layers. They are borrowed. */
-p2p_status p2pi_codec_open_layered(p2pi_codec **out, const char *spec, const p2p_shape *shape, p2pi_layers layers,
-                                   p2pi_arena *arena);
+p2p_status p2pi_codec_open_layered(p2pi_codec **out, const char *spec, const p2p_vector_shape *shape,
+                                   p2pi_layers layers, p2pi_arena *arena);
 
 /**
  * What is known at both ends of how much the entries matter, for messages from now on: dim numbers, borrowed, or
@@ -222,6 +226,6 @@ void p2pi_codec_format(const p2pi_codec *c, char *text, size_t cap);
 unsigned p2pi_codec_traits(const p2pi_codec *c);
 
 /** Entry i of compressors.def; NULL past the last. */
-const p2p_entry *p2pi_compressor_entry(size_t i);
+const p2p_component_info *p2pi_compressor_entry(size_t i);
 
 #endif

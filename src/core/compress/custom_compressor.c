@@ -11,14 +11,17 @@
 /* The frames of all registered compressors have one number, because the order of the registrations is arbitrary. */
 enum { OWN_FAMILY = 255 };
 
-enum { PERMITTED_TRAITS = P2P_UNBIASED | P2P_CONTRACTIVE | P2P_RANDOM | P2P_CORRELATED | P2P_LOSSLESS };
+enum {
+    PERMITTED_TRAITS = P2P_COMPRESSOR_UNBIASED | P2P_COMPRESSOR_CONTRACTIVE | P2P_COMPRESSOR_RANDOM |
+                       P2P_COMPRESSOR_CORRELATED | P2P_COMPRESSOR_LOSSLESS
+};
 
 typedef struct {
     p2p_vec decoded;
     void *work;
 } own_work;
 
-static const p2p_compressor_vt *
+static const p2p_compressor_definition *
 table_of(const p2pi_codec *c)
 {
     return &((const p2pi_custom_compressor *)c->part[0].member)->table;
@@ -27,7 +30,7 @@ table_of(const p2pi_codec *c)
 /* ---- messages */
 
 static p2p_compressor_call
-call_of(const p2pi_codec *c, const p2p_env *env)
+call_of(const p2pi_codec *c, const p2p_message_context *env)
 {
     return (p2p_compressor_call){ .size = sizeof(p2p_compressor_call),
                                   .param = c->part[0].param,
@@ -37,7 +40,7 @@ call_of(const p2pi_codec *c, const p2p_env *env)
 }
 
 static p2p_status
-own_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *len)
+own_encode(p2pi_codec *c, p2p_view x, const p2p_message_context *env, uint8_t *buf, size_t *len)
 {
     p2p_compressor_call call = call_of(c, env);
     size_t written = 0;
@@ -51,7 +54,7 @@ own_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *
 }
 
 static p2p_status
-own_decode(p2pi_codec *c, const p2p_env *env, const uint8_t *buf, size_t len, const p2pi_target *t)
+own_decode(p2pi_codec *c, const p2p_message_context *env, const uint8_t *buf, size_t len, const p2pi_target *t)
 {
     const p2p_vec y = ((const own_work *)c->work)->decoded;
     p2p_compressor_call call = call_of(c, env);
@@ -98,8 +101,9 @@ check_info(const char *name, const p2pi_codec_info *info)
             name, k->omega, k->delta);
     if (k->traits & ~(unsigned)PERMITTED_TRAITS)
         return p2p_fail(P2P_EINVAL,
-                        "compressor \"%s\": open returned the traits %u: expected only P2P_RANDOM, P2P_CORRELATED "
-                        "and P2P_LOSSLESS",
+                        "compressor \"%s\": open returned the traits %u: expected only P2P_COMPRESSOR_RANDOM, "
+                        "P2P_COMPRESSOR_CORRELATED "
+                        "and P2P_COMPRESSOR_LOSSLESS",
                         name, k->traits);
     return P2P_OK;
 }
@@ -110,15 +114,15 @@ classify(p2pi_codec_info *info)
 {
     p2p_compressor_constants *k = &info->constants;
 
-    k->traits &= ~(unsigned)(P2P_UNBIASED | P2P_CONTRACTIVE);
-    if (k->traits & P2P_LOSSLESS) {
+    k->traits &= ~(unsigned)(P2P_COMPRESSOR_UNBIASED | P2P_COMPRESSOR_CONTRACTIVE);
+    if (k->traits & P2P_COMPRESSOR_LOSSLESS) {
         k->omega = 0;
         k->delta = 1;
     }
     if (!isnan(k->delta))
-        k->traits |= P2P_CONTRACTIVE;
+        k->traits |= P2P_COMPRESSOR_CONTRACTIVE;
     if (!isnan(k->omega)) {
-        k->traits |= P2P_UNBIASED | (k->omega > 0 ? P2P_RANDOM : 0);
+        k->traits |= P2P_COMPRESSOR_UNBIASED | (k->omega > 0 ? P2P_COMPRESSOR_RANDOM : 0);
         info->moment = 1 + k->omega;
         info->gain = 1;
     }
@@ -127,7 +131,7 @@ classify(p2pi_codec_info *info)
 static p2p_status
 own_open(p2pi_codec *c, p2pi_arena *arena)
 {
-    const p2p_compressor_vt *table = table_of(c);
+    const p2p_compressor_definition *table = table_of(c);
     own_work *self = c->work;
 
     P2P_TRY(table->open(c->part[0].param, &c->shape, &c->info.bound, &c->info.constants));
@@ -140,12 +144,12 @@ own_open(p2pi_codec *c, p2pi_arena *arena)
 }
 
 p2p_status
-p2pi_custom_compressor_of(const p2p_compressor_vt *given, p2pi_custom_compressor *out)
+p2pi_custom_compressor_of(const p2p_compressor_definition *given, p2pi_custom_compressor *out)
 {
-    const p2p_compressor_vt *table = &out->table;
+    const p2p_compressor_definition *table = &out->table;
 
-    P2P_TRY(p2pi_sized_read("compressor vtable", given, P2PI_SIZE_WITH(p2p_compressor_vt, decode), &out->table,
-                            sizeof out->table));
+    P2P_TRY(p2pi_sized_read("compressor vtable", given, P2PI_SIZE_WITH(p2p_compressor_definition, decode),
+                            &out->table, sizeof out->table));
     const bool is_described = table->entry.name != NULL && table->entry.help != NULL;
     const bool has_code = table->open != NULL && table->encode != NULL && table->decode != NULL;
     if (!is_described || !has_code)

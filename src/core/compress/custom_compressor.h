@@ -8,10 +8,10 @@
 
 typedef struct {
     p2pi_compressor_vt member; /* must be first, so that a codec can cast its member to this struct */
-    p2p_compressor_vt table;
+    p2p_compressor_definition table;
 } p2pi_custom_compressor;
 
 /** Validate and copy the application's vtable. P2P_EINVAL, P2P_ENOTSUP. */
-p2p_status p2pi_custom_compressor_of(const p2p_compressor_vt *given, p2pi_custom_compressor *out);
+p2p_status p2pi_custom_compressor_of(const p2p_compressor_definition *given, p2pi_custom_compressor *out);
 
 #endif

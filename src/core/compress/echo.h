@@ -19,11 +19,11 @@ typedef struct {
 p2p_status p2pi_echo_open(p2pi_echo *self, const p2p_compressor *compressor, p2pi_arena *arena);
 
 /** As p2p_compressor_encode into p2p_compressor_bound bytes. It also writes the echo. */
-p2p_status p2pi_compressor_encode_with_echo(p2p_compressor *self, p2p_view x, const p2p_env *env, uint8_t *buf,
-                                            size_t *len, p2pi_echo *echo);
+p2p_status p2pi_compressor_encode_with_echo(p2p_compressor *self, p2p_view x, const p2p_message_context *env,
+                                            uint8_t *buf, size_t *len, p2pi_echo *echo);
 
 /** As p2p_compressor_check. It also writes the echo. */
-p2p_status p2pi_compressor_check_with_echo(p2p_compressor *self, const p2p_env *env, const uint8_t *buf, size_t len,
-                                           p2pi_echo *echo);
+p2p_status p2pi_compressor_check_with_echo(p2p_compressor *self, const p2p_message_context *env, const uint8_t *buf,
+                                           size_t len, p2pi_echo *echo);
 
 #endif

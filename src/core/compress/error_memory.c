@@ -12,8 +12,8 @@ p2pi_error_memory_open(p2pi_error_memory *self, p2pi_codec *c, const char *name,
 
 /* Encodes q = C(e + x), and updates e <- e + rate (x - q). */
 p2p_status
-p2pi_error_memory_encode(const p2pi_error_memory *self, double rate, p2pi_codec *c, p2p_view x, const p2p_env *env,
-                         uint8_t *buf, size_t *len)
+p2pi_error_memory_encode(const p2pi_error_memory *self, double rate, p2pi_codec *c, p2p_view x,
+                         const p2p_message_context *env, uint8_t *buf, size_t *len)
 {
     const p2pi_target subtract = { .y = self->e, .add = true, .a = -rate, .factor = 1, .trusted = true };
 

@@ -14,6 +14,6 @@ void p2pi_error_memory_open(p2pi_error_memory *self, p2pi_codec *c, const char *
 
 /** Encode q = C(e + x) with the first operand C, and set e += rate (x - q). If C refuses the sum, e is unchanged. */
 p2p_status p2pi_error_memory_encode(const p2pi_error_memory *self, double rate, p2pi_codec *c, p2p_view x,
-                                    const p2p_env *env, uint8_t *buf, size_t *len);
+                                    const p2p_message_context *env, uint8_t *buf, size_t *len);
 
 #endif

@@ -17,7 +17,7 @@ typedef struct {
 } p2pi_layers;
 
 /** As p2p_compressor_new. The compressor `layers` uses these layers unless it has `sizes`. They are copied. */
-p2p_status p2pi_compressor_layered(p2p_compressor **out, const char *spec, const p2p_shape *shape,
+p2p_status p2pi_compressor_layered(p2p_compressor **out, const char *spec, const p2p_vector_shape *shape,
                                    p2pi_layers layers);
 
 /** Returns the layers of a compressor, which owns them. It has none if its spec does not use them. */

@@ -45,7 +45,7 @@ draw_vector(const error_probe *t, uint32_t draw)
 static p2p_status
 add_draw(error_probe *t, uint32_t draw)
 {
-    const p2p_env env = { .node = P2P_NODE_SHARED, .round = draw, .scale = 1 };
+    const p2p_message_context env = { .node = P2P_NODE_SHARED, .round = draw, .scale = 1 };
     const p2p_view v = p2p_view_of(t->v);
     double distance, length;
     size_t len;
@@ -85,7 +85,8 @@ error_of(const error_probe *t)
 {
     const p2p_compressor_constants *k = &t->codec->info.constants;
 
-    return (k->traits & P2P_UNBIASED) && fabs(t->kept / t->norm - 1) > 0.25 ? k->omega : t->error / t->norm;
+    return (k->traits & P2P_COMPRESSOR_UNBIASED) && fabs(t->kept / t->norm - 1) > 0.25 ? k->omega
+                                                                                       : t->error / t->norm;
 }
 
 static p2p_status

@@ -44,7 +44,7 @@ void
 p2pi_inherit_info(p2pi_codec *c)
 {
     c->info = c->operand[0]->info;
-    c->info.constants.traits &= ~(unsigned)P2P_MAX_NORM; /* the operand may get other entries than x */
+    c->info.constants.traits &= ~(unsigned)P2P_COMPRESSOR_MAX_NORM; /* the operand may get other entries than x */
     c->info.constants.bias = c->info.constants.variance = NAN;
     c->info.stages = 1;
     c->info.stage[0] = (p2pi_stage){ .reduction = P2PI_REDUCE_NONE, .count = 0, .largest = 0, .bytes = 0 };
@@ -53,7 +53,7 @@ p2pi_inherit_info(p2pi_codec *c)
 p2p_vec
 p2pi_take_vector(const p2pi_codec *c, p2pi_arena *arena)
 {
-    const p2p_shape s = c->shape;
+    const p2p_vector_shape s = c->shape;
 
     return (p2p_vec){ p2pi_arena_array(arena, s.dim, p2p_dtype_size(s.type)), s.dim, s.type };
 }
@@ -104,7 +104,7 @@ p2pi_refuse_message(const char *what)
 }
 
 p2p_status
-p2pi_codec_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *len)
+p2pi_codec_encode(p2pi_codec *c, p2p_view x, const p2p_message_context *env, uint8_t *buf, size_t *len)
 {
     while (c->scheme->encode == NULL)
         c = c->operand[0];
@@ -112,7 +112,7 @@ p2pi_codec_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, s
 }
 
 p2p_status
-p2pi_codec_decode(p2pi_codec *c, const p2p_env *env, const uint8_t *buf, size_t len, const p2pi_target *t)
+p2pi_codec_decode(p2pi_codec *c, const p2p_message_context *env, const uint8_t *buf, size_t len, const p2pi_target *t)
 {
     while (c->scheme->decode == NULL)
         c = c->operand[0];
@@ -130,7 +130,8 @@ p2pi_codec_nominal(const p2pi_codec *c, const uint8_t *buf, size_t len)
 /* ---- frames */
 
 p2p_status
-p2pi_codec_frame(p2pi_codec *c, const p2p_env *env, const uint8_t *lean, size_t len, uint8_t *buf, size_t *frame_len)
+p2pi_codec_frame(p2pi_codec *c, const p2p_message_context *env, const uint8_t *lean, size_t len, uint8_t *buf,
+                 size_t *frame_len)
 {
     if (c->scheme->frame != NULL)
         return c->scheme->frame(c, env, lean, len, buf, frame_len);
@@ -142,7 +143,7 @@ p2pi_codec_frame(p2pi_codec *c, const p2p_env *env, const uint8_t *lean, size_t 
 }
 
 p2p_status
-p2pi_codec_unframe(p2pi_codec *c, const p2p_env *env, const uint8_t *frame, size_t len, uint8_t *buf,
+p2pi_codec_unframe(p2pi_codec *c, const p2p_message_context *env, const uint8_t *frame, size_t len, uint8_t *buf,
                    size_t *lean_len)
 {
     if (c->scheme->unframe != NULL)
@@ -176,7 +177,7 @@ p2pi_codec_head(const p2pi_codec *c, uint8_t flags)
 }
 
 p2p_status
-p2pi_wrapped_frame(p2pi_codec *c, const p2p_env *env, const uint8_t *lean, size_t len, uint8_t *buf,
+p2pi_wrapped_frame(p2pi_codec *c, const p2p_message_context *env, const uint8_t *lean, size_t len, uint8_t *buf,
                    size_t *frame_len)
 {
     const p2pi_frame_head head = p2pi_codec_head(c, 0);
@@ -189,7 +190,7 @@ p2pi_wrapped_frame(p2pi_codec *c, const p2p_env *env, const uint8_t *lean, size_
 }
 
 p2p_status
-p2pi_wrapped_unframe(p2pi_codec *c, const p2p_env *env, const uint8_t *frame, size_t len, uint8_t *buf,
+p2pi_wrapped_unframe(p2pi_codec *c, const p2p_message_context *env, const uint8_t *frame, size_t len, uint8_t *buf,
                      size_t *lean_len)
 {
     const p2pi_frame_head head = p2pi_codec_head(c, 0);

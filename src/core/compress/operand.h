@@ -42,21 +42,22 @@ p2p_status p2pi_refuse_message(const char *what);
 p2pi_frame_head p2pi_codec_head(const p2pi_codec *c, uint8_t flags);
 
 /** The functions of p2pi_scheme, with their defaults. */
-p2p_status p2pi_codec_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *len);
-p2p_status p2pi_codec_decode(p2pi_codec *c, const p2p_env *env, const uint8_t *buf, size_t len, const p2pi_target *t);
+p2p_status p2pi_codec_encode(p2pi_codec *c, p2p_view x, const p2p_message_context *env, uint8_t *buf, size_t *len);
+p2p_status p2pi_codec_decode(p2pi_codec *c, const p2p_message_context *env, const uint8_t *buf, size_t len,
+                             const p2pi_target *t);
 double p2pi_codec_nominal(const p2pi_codec *c, const uint8_t *buf, size_t len);
-p2p_status p2pi_codec_frame(p2pi_codec *c, const p2p_env *env, const uint8_t *lean, size_t len, uint8_t *buf,
-                            size_t *frame_len);
-p2p_status p2pi_codec_unframe(p2pi_codec *c, const p2p_env *env, const uint8_t *frame, size_t len, uint8_t *buf,
-                              size_t *lean_len);
+p2p_status p2pi_codec_frame(p2pi_codec *c, const p2p_message_context *env, const uint8_t *lean, size_t len,
+                            uint8_t *buf, size_t *frame_len);
+p2p_status p2pi_codec_unframe(p2pi_codec *c, const p2p_message_context *env, const uint8_t *frame, size_t len,
+                              uint8_t *buf, size_t *lean_len);
 
 /** Most bytes that a frame may have more than its message. */
 size_t p2pi_codec_frame_extra(const p2pi_codec *c);
 
 /** For use in vtables: the frame consists of the standard header, with the scheme's family, and the lean message. */
-p2p_status p2pi_wrapped_frame(p2pi_codec *c, const p2p_env *env, const uint8_t *lean, size_t len, uint8_t *buf,
-                              size_t *frame_len);
-p2p_status p2pi_wrapped_unframe(p2pi_codec *c, const p2p_env *env, const uint8_t *frame, size_t len, uint8_t *buf,
-                                size_t *lean_len);
+p2p_status p2pi_wrapped_frame(p2pi_codec *c, const p2p_message_context *env, const uint8_t *lean, size_t len,
+                              uint8_t *buf, size_t *frame_len);
+p2p_status p2pi_wrapped_unframe(p2pi_codec *c, const p2p_message_context *env, const uint8_t *frame, size_t len,
+                                uint8_t *buf, size_t *lean_len);
 
 #endif

@@ -34,8 +34,8 @@ bits_of(const p2p_compressor *compressor)
 {
     const p2p_compressor_constants *c = p2p_compressor_constants_of(compressor);
 
-    return c->traits & P2P_SPARSE || c->bits_nominal > 0 ? c->bits_nominal
-                                                         : 8 * (double)p2p_compressor_bound(compressor);
+    return c->traits & P2P_COMPRESSOR_SPARSE || c->bits_nominal > 0 ? c->bits_nominal
+                                                                    : 8 * (double)p2p_compressor_bound(compressor);
 }
 
 /*
@@ -48,12 +48,12 @@ bits_of(const p2p_compressor *compressor)
 static bool
 fits(const p2pi_transfer *t, size_t entries)
 {
-    const p2p_shape shape = { entries, t->shape.type, t->group->nodes };
+    const p2p_vector_shape shape = { entries, t->shape.type, t->group->nodes };
     const char *spec = p2p_compressor_spec(t->compressor);
     p2p_compressor *chunk;
     bool proportional;
 
-    if ((p2p_compressor_constants_of(t->compressor)->traits & P2P_STATEFUL) ||
+    if ((p2p_compressor_constants_of(t->compressor)->traits & P2P_COMPRESSOR_STATEFUL) ||
         (p2pi_compressor_traits(t->compressor) & P2PI_HAS_LAYERWISE) ||
         p2p_compressor_new(&chunk, spec, &shape) != P2P_OK)
         return false;

@@ -12,8 +12,8 @@
 
 #include <p2popt/internal/filter.h>
 #include <p2popt/internal/topology_details.h>
-#include <p2popt/method.h>
 #include <p2popt/topology.h>
+#include <p2popt/unstable/method.h>
 
 /** Small enough for a chunk to stay in the cache between passes, and large enough to make its header negligible. */
 enum { P2PI_CHUNK_BYTES = 1 << 20 };
@@ -32,7 +32,7 @@ typedef struct {
     const char *compressor;          /* spec; NULL or "auto": none is configured */
     const char *channel;             /* spec; NULL: none */
     p2p_batch batch;
-    size_t noisy_rounds;          /* as in p2p_setting */
+    size_t noisy_rounds;          /* as in p2p_run_info */
     double smoothness, convexity; /* agreed over the swarm; 0: unknown */
     const p2pi_scales *scales;    /* column scaling, to whose variables the two constants refer; NULL: none */
     /* alternative to `scales` (fixed_precond.h); requires a single part. NULL: none */

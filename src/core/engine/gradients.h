@@ -32,7 +32,7 @@ typedef struct {
 p2p_status p2pi_gradients_init(p2pi_gradients *self, const p2pi_engine_config *config, p2pi_arena *arena);
 /**
  * Ask every part for its evaluation point, and compute the gradient there. *x is set to that point if the driver must
- * do the computation, and to p2p_nothing otherwise.
+ * do the computation, and to P2P_NO_VECTOR otherwise.
  */
 p2p_status p2pi_gradients_ask(p2pi_gradients *self, const p2pi_parts *parts, p2pi_point_fn *point, p2p_view *x);
 /** See p2pi_engine_gradient. */

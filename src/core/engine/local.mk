@@ -1,4 +1,4 @@
-# The engine runs the stages of a method, and implements p2popt/method.h.
+# The engine runs the stages of a method, and implements p2popt/unstable/method.h.
 libinternal_la_SOURCES += \
 	%D%/chunks.c %D%/chunks.h \
 	%D%/collective_calls.c \

@@ -12,14 +12,16 @@
 #include "core/preconditioner/variables/coordinates.h"
 #include "core/problem/prox.h"
 
-#include <p2popt/pace.h>
+#include <p2popt/unstable/method.h>
 
-enum { P2PI_WRAPPER_MAX = sizeof "rotated()" }; /* characters that P2P_SCALED or P2PI_ROTATED adds to a spec */
+enum {
+    P2PI_WRAPPER_MAX = sizeof "rotated()"
+}; /* characters that P2P_COLLECTIVE_SCALED or P2PI_ROTATED adds to a spec */
 
 /* The method callback that is currently running, which determines the calls that it may make. */
 typedef enum { P2PI_IN_START, P2PI_IN_SEND, P2PI_IN_OTHER } p2pi_method_call;
 
-/** Features that the method's `start` used. p2p_open and method_state.c record them in p2pi_part.uses. */
+/** Features that the method's `start` used. p2p_collective_open and method_state.c record them in p2pi_part.uses. */
 enum {
     P2PI_USES_COMPRESSOR = 1, /* the configured compressor */
     P2PI_USES_RULE = 2,       /* the configured aggregator */
@@ -36,12 +38,12 @@ enum { P2PI_AGREED_MAX = 8, P2PI_WARNING_MAX = 384 };
 enum { P2PI_PARTS_MAX = 256 }; /* random streams have 8 bits for the part index */
 
 typedef struct {
-    p2p_context context;
-    p2p_setting setting;
+    p2p_method_context context;
+    p2p_run_info setting;
     const p2p_method *method;
     p2p_method_options *options; /* the method's instance, which begins with its options */
     p2pi_comm comm;
-    const char *configured, *compressor; /* compressor spec before and after P2P_SCALED or P2PI_ROTATED */
+    const char *configured, *compressor; /* compressor spec before and after P2P_COLLECTIVE_SCALED or P2PI_ROTATED */
     double chosen_step;                  /* the step option as the user gave it */
     /* from the configuration; a part with a prox always covers the whole vector */
     const p2pi_scales *scales;
@@ -56,15 +58,17 @@ typedef struct {
 
     /* Set by `start`. */
     p2p_collective *collectives;
-    p2pi_coordinates *coordinates; /* change of variables; NULL without P2P_RESTARTS or a fixed preconditioner */
-    p2p_vec origin;                /* the x_0 of slope_guard.c; no data: the guard is disabled */
-    unsigned uses;                 /* P2PI_USES_* */
-    /* how often a round runs through the stages (p2p_repeat, p2pi_engine_end_step) */
+    p2pi_coordinates
+        *coordinates; /* change of variables; NULL without P2P_COLLECTIVE_RESTARTS or a fixed preconditioner */
+    p2p_vec origin;   /* the x_0 of slope_guard.c; no data: the guard is disabled */
+    unsigned uses;    /* P2PI_USES_* */
+    /* how often a round runs through the stages (p2p_method_set_passes, p2pi_engine_end_step) */
     size_t passes;
-    /* numbers to replace by their swarm-wide maximum (p2p_agree_max) */
+    /* numbers to replace by their swarm-wide maximum (p2p_method_agree_max) */
     double *agreed[P2PI_AGREED_MAX];
     size_t agreed_count;
-    uint8_t *chosen; /* 1 for each node that p2p_sample or p2p_select chose as a sender */
+    uint8_t *
+        chosen; /* 1 for each node that p2p_method_sample_participants or p2p_method_set_participants chose as a sender */
     size_t *drawn;
 
     /* State of the current stage. */
@@ -73,7 +77,7 @@ typedef struct {
     p2pi_method_call caller;
     p2p_collective *active; /* collectives that have sent, in sending order */
     size_t hop, hops;
-    bool rescaled;                  /* p2p_rescale has changed the state in this stage */
+    bool rescaled;                  /* p2p_collective_scale_error has changed the state in this stage */
     bool has_gradient;              /* set by p2pi_stage_point: g is new and has yet to be preprocessed */
     bool unchecked;                 /* set by gradients.c: this part must test a new g for finiteness */
     const char *mistake;            /* describes misuse of a function that returns no status; NULL: none */
@@ -81,7 +85,7 @@ typedef struct {
 } p2pi_part;
 
 static inline p2pi_part *
-p2pi_part_of(const p2p_context *m)
+p2pi_part_of(const p2p_method_context *m)
 {
     return m->engine;
 }

@@ -11,7 +11,7 @@ enum { P2PI_LONG_VECTOR = 1 << 22 };
 typedef struct {
     p2pi_part **at; /* in the order of sending: the part with the last layers comes first */
     size_t count;
-    const char *wrapped; /* the compressor that P2P_SCALED or P2PI_ROTATED has made, or NULL */
+    const char *wrapped; /* the compressor that P2P_COLLECTIVE_SCALED or P2PI_ROTATED has made, or NULL */
     const p2p_problem *whole;
     p2pi_pool *shared_pool;
     size_t threads; /* part i shares its scratch pool with part i - threads */

@@ -20,20 +20,20 @@
 #include <math.h>
 
 p2p_status
-p2p_slope_guard_start(p2p_context *m)
+p2p_slope_guard_start(p2p_method_context *m)
 {
     p2pi_part *part = p2pi_part_of(m);
 
     if (!m->setting->robust || m->setting->roots != m->setting->nodes)
         return P2P_OK;
-    P2P_TRY(p2p_vector(m, "x0", P2P_OWN, 0, &part->origin));
+    P2P_TRY(p2p_state_vector(m, "x0", P2P_STATE_LOCAL, 0, &part->origin));
     p2p_vec_copy(part->origin, p2p_view_of(m->x));
     return P2P_OK;
 }
 
 /* Returns the lambda for which `aggregate` + lambda (y - x_0) has the raised slope. */
 static double
-ridge_of(p2p_context *m, p2p_view y, p2p_view aggregate)
+ridge_of(p2p_method_context *m, p2p_view y, p2p_view aggregate)
 {
     const p2pi_part *part = p2pi_part_of(m);
     const p2pi_screening *screening = &part->comm.screening;
@@ -54,7 +54,7 @@ ridge_of(p2p_context *m, p2p_view y, p2p_view aggregate)
  * penalty around x_0. Returns the effective step size.
  */
 double
-p2p_slope_guard_step(p2p_context *m, p2p_view y, double step, p2p_vec next)
+p2p_slope_guard_step(p2p_method_context *m, p2p_view y, double step, p2p_vec next)
 {
     const double kept = 1 / (1 + step * ridge_of(m, y, p2p_view_of(next)));
 

@@ -34,19 +34,19 @@ p2pi_stage_begin(p2pi_part *self, size_t number)
 }
 
 /*
- * Returns the point at which the callback wants a gradient, or p2p_nothing. The minibatch defaults to that of the
+ * Returns the point at which the callback wants a gradient, or P2P_NO_VECTOR. The minibatch defaults to that of the
  * round, and the callback may choose another. With a preconditioner, the point is converted from the method's
  * variables to the problem's.
  */
 p2p_view
 p2pi_stage_point(p2pi_part *self, p2pi_point_fn *point)
 {
-    p2p_context *m = &self->context;
+    p2p_method_context *m = &self->context;
     p2p_view x;
 
     m->draw = m->round;
     m->sample_count = 0;
-    x = point != NULL ? point(self->options, m) : p2p_nothing;
+    x = point != NULL ? point(self->options, m) : P2P_NO_VECTOR;
     if (x.data != NULL && (x.dim != m->x.dim || x.type != m->x.type))
         self->mistake = "the point of a gradient must have the size and type of the iterate";
     if (x.data == m->g.data)
@@ -63,7 +63,7 @@ p2pi_stage_point(p2pi_part *self, p2pi_point_fn *point)
  * itself.
  */
 static p2p_status
-run(p2pi_part *self, p2p_status (*function)(void *, p2p_context *))
+run(p2pi_part *self, p2p_status (*function)(void *, p2p_method_context *))
 {
     const p2p_view g = p2p_view_of(self->context.g);
 
@@ -83,7 +83,7 @@ run(p2pi_part *self, p2p_status (*function)(void *, p2p_context *))
 
 /*
  * Messages are gone after their hop, so all collectives that read them in `receive` must end in the last hop. A
- * P2P_SUMMED all-reduce has added up its messages by then.
+ * P2P_COLLECTIVE_SUMMED all-reduce has added up its messages by then.
  */
 p2p_status
 p2pi_stage_send(p2pi_part *self)
@@ -98,7 +98,7 @@ p2pi_stage_send(p2pi_part *self)
     p2pi_hop_count(&self->comm.hop);
     self->comm.hop.counts.bits_nominal += self->context.bits;
     for (const p2p_collective *c = self->active; c != NULL; c = c->next_active)
-        if (c->hops < self->hops && !(c->flags & P2P_SUMMED))
+        if (c->hops < self->hops && !(c->flags & P2P_COLLECTIVE_SUMMED))
             self->mistake = "an all-reduce cannot share a stage with another route: use two stages";
     return p2pi_part_status(self, st);
 }

@@ -9,11 +9,11 @@
 
 #include "core/engine/part.h"
 
-typedef p2p_view p2pi_point_fn(void *instance, p2p_context *m);
+typedef p2p_view p2pi_point_fn(void *instance, p2p_method_context *m);
 
 /** `number` counts stages across all passes of the round. */
 void p2pi_stage_begin(p2pi_part *self, size_t number);
-/** Returns the point at which the callback wants a gradient, or p2p_nothing. The callback may be NULL. */
+/** Returns the point at which the callback wants a gradient, or P2P_NO_VECTOR. The callback may be NULL. */
 p2p_view p2pi_stage_point(p2pi_part *self, p2pi_point_fn *point);
 p2p_status p2pi_stage_send(p2pi_part *self);
 p2p_status p2pi_stage_next_hop(p2pi_part *self);

@@ -11,7 +11,7 @@
 #ifndef P2PI_STEP_SCHEDULE_H
 #define P2PI_STEP_SCHEDULE_H
 
-#include <p2popt/method.h>
+#include <p2popt/unstable/method.h>
 
 double p2pi_schedule_at(const p2p_step_schedule *self, double lr, uint32_t round);
 

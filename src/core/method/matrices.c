@@ -10,7 +10,7 @@
 static const double RANK_TOLERANCE = 1e-7;
 
 p2p_status
-p2pi_check_matrix_size(const p2p_context *m, size_t limit)
+p2pi_check_matrix_size(const p2p_method_context *m, size_t limit)
 {
     if (m->setting->dim <= limit)
         return P2P_OK;

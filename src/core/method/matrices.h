@@ -2,12 +2,12 @@
 #ifndef P2PI_MATRICES_H
 #define P2PI_MATRICES_H
 
-#include <p2popt/method.h>
+#include <p2popt/unstable/method.h>
 
 #include <stdbool.h>
 
 /** For methods that store matrices. P2P_ENOTSUP: the dimension of the iterate is above `limit`. */
-p2p_status p2pi_check_matrix_size(const p2p_context *m, size_t limit);
+p2p_status p2pi_check_matrix_size(const p2p_method_context *m, size_t limit);
 
 /**
  * b = A^-1 b for a symmetric positive definite A, which is overwritten by its Cholesky factor. O(n^3 / 6).

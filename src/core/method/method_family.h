@@ -2,13 +2,13 @@
 #ifndef P2PI_METHOD_FAMILY_H
 #define P2PI_METHOD_FAMILY_H
 
-#include <p2popt/method.h>
+#include <p2popt/unstable/method.h>
 
 #include <stdbool.h>
 
 /** Return the vtable and the entry of method i, or NULL if there is no such method. */
 const p2p_method *p2pi_method_table(size_t i);
-const p2p_entry *p2pi_method_entry(size_t i);
+const p2p_component_info *p2pi_method_entry(size_t i);
 /** Returns false for a custom method. */
 bool p2pi_method_is_built_in(const p2p_method *table);
 

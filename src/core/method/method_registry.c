@@ -29,7 +29,7 @@ p2pi_method_table(size_t i)
     return i - BUILT_IN < registered_count ? &registered[i - BUILT_IN] : NULL;
 }
 
-const p2p_entry *
+const p2p_component_info *
 p2pi_method_entry(size_t i)
 {
     return p2pi_method_table(i) != NULL ? &p2pi_method_table(i)->entry : NULL;
@@ -69,7 +69,7 @@ p2pi_method_graph_need(const p2p_method *table)
 #define OWN P2P_OWN_DESIGN
 
 const char *
-p2p_method_evidence(const p2p_entry *entry)
+p2p_method_evidence(const p2p_component_info *entry)
 {
     static const char *const labels[] = {
 #define P2P_METHOD(name, graph, evidence) evidence,
@@ -108,7 +108,7 @@ p2p_status
 p2p_method_register(const p2p_method *given)
 {
     p2p_method copy, *table = &copy;
-    const p2p_entry *known;
+    const p2p_component_info *known;
 
     P2P_TRY(p2pi_sized_read("method vtable", given, offsetof(p2p_method, compressor), &copy, sizeof copy));
     P2P_TRY(check_table(table));

@@ -2,7 +2,7 @@
 #ifndef P2PI_METHOD_TABLES_H
 #define P2PI_METHOD_TABLES_H
 
-#include <p2popt/method.h>
+#include <p2popt/unstable/method.h>
 #include <stdbool.h>
 
 /** A trait of the COLD family only: it measures its step size, and works with the scales of its problem. */

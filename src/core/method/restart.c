@@ -8,7 +8,7 @@ enum { USUAL = 500 }; /* rounds between restarts; chosen empirically */
  * converges just as fast without them. Test: matrix_games_are_solved_on_their_simplices.
  */
 static bool
-restarts_help(const p2p_context *m)
+restarts_help(const p2p_method_context *m)
 {
     const unsigned both = P2P_PROBLEM_GAME | P2P_PROBLEM_PROX;
 
@@ -16,9 +16,10 @@ restarts_help(const p2p_context *m)
 }
 
 p2p_status
-p2pi_restart_start(p2pi_restart *self, p2p_context *m, p2p_duals *duals)
+p2pi_restart_start(p2pi_restart *self, p2p_method_context *m, p2p_duals *duals)
 {
-    const p2p_keeping keeping = duals != NULL ? P2P_OWN : P2P_COMMON; /* without duals, all nodes have the same x */
+    const p2p_keeping keeping =
+        duals != NULL ? P2P_STATE_LOCAL : P2P_STATE_REPLICATED; /* without duals, all nodes have the same x */
 
     if (self->every == P2P_AUTO_INT)
         self->every = restarts_help(m) ? USUAL : 0;
@@ -29,21 +30,21 @@ p2pi_restart_start(p2pi_restart *self, p2p_context *m, p2p_duals *duals)
     self->duals = duals;
     if (self->every == 0)
         return P2P_OK;
-    P2P_TRY(p2p_vector(m, "mean", keeping, 0, &self->x));
+    P2P_TRY(p2p_state_vector(m, "mean", keeping, 0, &self->x));
     if (duals == NULL)
         return P2P_OK;
     return p2p_duals_new(m, "mean-d", &self->mean);
 }
 
 bool
-p2pi_restart_is_fresh(const p2pi_restart *self, const p2p_context *m)
+p2pi_restart_is_fresh(const p2pi_restart *self, const p2p_method_context *m)
 {
     return m->round == 0 || (self->every > 0 && m->round % self->every == 0);
 }
 
 /* Updates the running means of x and the duals, which replace them at the end of each period. */
 void
-p2pi_restart_end_round(p2pi_restart *self, p2p_context *m)
+p2pi_restart_end_round(p2pi_restart *self, p2p_method_context *m)
 {
     const uint32_t count = self->every > 0 ? m->round % (uint32_t)self->every + 1 : 0;
     const double share = 1.0 / count;

@@ -24,10 +24,10 @@ typedef struct {
              restart.every)
 
 /** Choose `every` if it is automatic, and allocate the means. duals: the dual variables of the method, or NULL. */
-p2p_status p2pi_restart_start(p2pi_restart *self, p2p_context *m, p2p_duals *duals);
+p2p_status p2pi_restart_start(p2pi_restart *self, p2p_method_context *m, p2p_duals *duals);
 /** Returns true in round 0 and after a restart. The method must then ignore the operators of earlier rounds. */
-bool p2pi_restart_is_fresh(const p2pi_restart *self, const p2p_context *m);
+bool p2pi_restart_is_fresh(const p2pi_restart *self, const p2p_method_context *m);
 /** Call this when m->x is the new iterate. */
-void p2pi_restart_end_round(p2pi_restart *self, p2p_context *m);
+void p2pi_restart_end_round(p2pi_restart *self, p2p_method_context *m);
 
 #endif

@@ -33,7 +33,7 @@ p2p_node_leave(p2p_node *self, p2p_leaving how)
 }
 
 p2p_status
-p2p_node_read(p2p_node *self, p2p_vec x, uint32_t *round)
+p2p_node_copy_iterate(p2p_node *self, p2p_vec x, uint32_t *round)
 {
     return self != NULL && x.data != NULL ? p2pi_snapshot_read(&self->snapshot, x, round) : p2pi_fail_null(__func__);
 }
@@ -83,7 +83,7 @@ p2p_node_shares(p2p_node *self, p2p_site_share *shares)
 /* ---- functions that take the node lock */
 
 /*
- * Validate the configuration passed to p2p_node_admit, in which only the keys of other nodes may change. With dynamic
+ * Validate the configuration passed to p2p_node_update_members, in which only the keys of other nodes may change. With dynamic
  * membership, only its signed peer records take effect, so there is nothing to check here.
  */
 static p2p_status
@@ -136,14 +136,14 @@ admit_to_seats(p2p_node *self, const p2p_swarm *next)
         if (p2pi_seats_serial(next, seat) == 0 && !has_same_founder(self->swarm, next, seat))
             return p2p_fail(P2P_EINVAL,
                             "node %zu: its keys were edited, but a swarm with seats changes only through signed peer "
-                            "records: undo the edit, and use `p2p_swarm_empty_seat` and a new ticket",
+                            "records: undo the edit, and use `p2p_swarm_remove_member` and a new ticket",
                             seat);
     return P2P_OK;
 }
 
 /* With dynamic membership (seats > 0), import the peer records. Otherwise replace the keys. */
 p2p_status
-p2p_node_admit(p2p_node *self, p2p_swarm *swarm)
+p2p_node_update_members(p2p_node *self, p2p_swarm *swarm)
 {
     if (self == NULL || swarm == NULL)
         return p2pi_fail_null(__func__);
@@ -276,7 +276,7 @@ p2p_node_lacks(const p2p_node *self, size_t rank)
 }
 
 p2p_status
-p2p_node_keep(p2p_node *self, const void *bytes, size_t length)
+p2p_node_set_app_state(p2p_node *self, const void *bytes, size_t length)
 {
     if (self == NULL || (bytes == NULL && length > 0))
         return p2pi_fail_null(__func__);
@@ -285,7 +285,7 @@ p2p_node_keep(p2p_node *self, const void *bytes, size_t length)
 }
 
 size_t
-p2p_node_kept(p2p_node *self, void *bytes, size_t capacity)
+p2p_node_get_app_state(p2p_node *self, void *bytes, size_t capacity)
 {
     if (self == NULL)
         return 0;

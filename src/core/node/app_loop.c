@@ -38,21 +38,22 @@ check_vectors(p2p_vec x, p2p_vec g)
 
 /* Build the problem that the engine needs, describing only the layers, the constants and the feasible set. */
 static p2p_status
-make_problem(p2pi_app_loop *self, const p2p_own_loop *own)
+make_problem(p2pi_app_loop *self, const p2p_loop_config *own)
 {
     const p2p_layer whole = { .name = "x", .rows = own->x.dim, .cols = 1, .offset = 0, .flags = 0 };
-    /* Without a gradient buffer, the application updates x in place (P2P_PROBLEM_UPDATES). */
-    const unsigned flags = (own->game ? P2P_PROBLEM_GAME : 0) | (own->g.data == NULL ? P2P_PROBLEM_UPDATES : 0);
-    const p2p_problem_vt table = { .size = sizeof table,
-                                   .layers = own->layer_count > 0 ? own->layers : &whole,
-                                   .layer_count = own->layer_count > 0 ? own->layer_count : 1,
-                                   .flags = flags,
-                                   .grad = refuse_gradient,
-                                   .smoothness = own->smoothness,
-                                   .convexity = own->convexity,
-                                   .set = own->set,
-                                   .lower = own->lower,
-                                   .upper = own->upper };
+    const bool is_vi = own->kind == P2P_VARIATIONAL_INEQUALITY;
+    /* Without a gradient buffer, the application updates x in place (P2P_PROBLEM_PSEUDO_GRADIENT). */
+    const unsigned flags = (is_vi ? P2P_PROBLEM_GAME : 0) | (own->g.data == NULL ? P2P_PROBLEM_PSEUDO_GRADIENT : 0);
+    const p2p_problem_definition table = { .size = sizeof table,
+                                           .layers = own->layer_count > 0 ? own->layers : &whole,
+                                           .layer_count = own->layer_count > 0 ? own->layer_count : 1,
+                                           .flags = flags,
+                                           .gradient = refuse_gradient,
+                                           .smoothness = own->smoothness,
+                                           .strong_convexity = own->strong_convexity,
+                                           .set = own->set,
+                                           .lower = own->lower,
+                                           .upper = own->upper };
     size_t entries = 0;
     p2p_status st;
 
@@ -63,7 +64,7 @@ make_problem(p2pi_app_loop *self, const p2p_own_loop *own)
         return p2p_fail(P2P_EINVAL,
                         "application-driven loop: the layers have %zu entries: expected %zu, the size of x", entries,
                         own->x.dim);
-    st = p2p_problem_callback(&self->problem, &table, NULL, own->x.type);
+    st = p2p_problem_new_custom(&self->problem, &table, NULL, own->x.type);
     if (st != P2P_OK)
         return p2pi_fail_context(st, "application-driven loop");
     p2p_problem_layers(self->problem, &self->layer_count, &self->layers);
@@ -81,18 +82,19 @@ is_like(p2p_vec v, p2p_vec x)
  * apply only to in-place updates. The caller's struct may end before `squares`.
  */
 static p2p_status
-take_optimiser(p2p_problem *problem, const p2p_own_loop *own)
+take_optimiser(p2p_problem *problem, const p2p_loop_config *own)
 {
-    p2p_optimiser o;
+    p2p_optimiser_buffers o;
 
-    P2P_TRY(p2pi_sized_read("p2p_optimiser", own->optimiser, offsetof(p2p_optimiser, squares), &o, sizeof o));
+    P2P_TRY(p2pi_sized_read("p2p_optimiser_buffers", own->optimiser, offsetof(p2p_optimiser_buffers, second_moments),
+                            &o, sizeof o));
     o.size = sizeof o;
     if (own->g.data != NULL)
         return p2p_fail(P2P_EINVAL, "application-driven loop: g and optimiser are both set: expected one of them");
-    if (o.rates == NULL)
+    if (o.learning_rates == NULL)
         return p2p_fail(P2P_EINVAL,
                         "application-driven loop: optimiser->rates is NULL: expected one number for each layer");
-    if (!is_like(o.dual, own->x) || (o.squares.data != NULL && !is_like(o.squares, own->x)))
+    if (!is_like(o.dual, own->x) || (o.second_moments.data != NULL && !is_like(o.second_moments, own->x)))
         return p2p_fail(P2P_EINVAL,
                         "application-driven loop: optimiser->%s does not match x: expected %zu entries of %s",
                         is_like(o.dual, own->x) ? "squares" : "dual", own->x.dim, p2p_dtype_name(own->x.type));
@@ -101,17 +103,17 @@ take_optimiser(p2p_problem *problem, const p2p_own_loop *own)
 }
 
 p2p_status
-p2pi_app_loop_init(p2pi_app_loop *self, const p2p_own_loop *given)
+p2pi_app_loop_init(p2pi_app_loop *self, const p2p_loop_config *given)
 {
-    p2p_own_loop own;
+    p2p_loop_config own;
 
-    P2P_TRY(p2pi_sized_read("p2p_own_loop", given, offsetof(p2p_own_loop, g), &own, sizeof own));
+    P2P_TRY(p2pi_sized_read("p2p_loop_config", given, offsetof(p2p_loop_config, g), &own, sizeof own));
     P2P_TRY(check_vectors(own.x, own.g));
     P2P_TRY(make_problem(self, &own));
     if (own.optimiser != NULL)
         P2P_TRY(take_optimiser(self->problem, &own));
     self->x = self->g = self->point = own.x;
-    self->common_kept = own.common_kept;
+    self->common_app_state = own.common_app_state;
     self->point.data = calloc(own.x.dim, p2p_dtype_size(own.x.type));
     self->g.data = own.g.data != NULL ? own.g.data : self->point.data;
     self->awaited = calloc(self->layer_count, 1);
@@ -224,7 +226,7 @@ p2p_status
 p2pi_app_loop_take(p2pi_app_loop *self, size_t layer, p2pi_machine *machine)
 {
     if (self->problem == NULL)
-        return p2p_fail(P2P_EINVAL, "the node computes its gradients itself: set config.own, or use p2p_node_step");
+        return p2p_fail(P2P_EINVAL, "the node computes its gradients itself: set config.loop, or use p2p_node_step");
     if (layer == P2P_ALL_LAYERS)
         return take_whole(self, machine) ? P2P_OK : take_layers(self, 0, self->layer_count, machine);
     if (layer >= self->layer_count)

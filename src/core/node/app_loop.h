@@ -16,14 +16,14 @@ typedef struct {
     p2p_problem *problem; /* describes the layers and constants; NULL without an application-driven loop */
     p2p_vec x, g;
     p2p_vec point;          /* x_0, then the point of the last gradient that the engine has asked for */
-    bool common_kept;       /* the kept data belong to x_0 (p2p_own_loop) */
+    bool common_app_state;  /* the kept data belong to x_0 (p2p_loop_config) */
     unsigned char *awaited; /* per layer: set when the point is handed out, cleared when the layer is reported */
     const p2p_layer *layers;
     size_t layer_count;
 } p2pi_app_loop;
 
 /** *self must be zeroed, and must be cleared even after a failure. P2P_EINVAL, P2P_ENOTSUP, P2P_ENOMEM. */
-p2p_status p2pi_app_loop_init(p2pi_app_loop *self, const p2p_own_loop *given);
+p2p_status p2pi_app_loop_init(p2pi_app_loop *self, const p2p_loop_config *given);
 void p2pi_app_loop_clear(p2pi_app_loop *self);
 
 /** Copy the point to the application's x, mark all layers as awaited, and return the point. */

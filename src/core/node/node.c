@@ -4,7 +4,7 @@
  * the node tells its neighbours (failed_start.h).
  *
  * The *machine* is the protocol state machine, the *driver* its event loop (drive.h), and the *link* its transport.
- * An *excuse* is the cause of failure that a withdrawal reports. config.own describes an application-driven loop.
+ * An *excuse* is the cause of failure that a withdrawal reports. config.loop describes an application-driven loop.
  */
 #include "core/base/fail.h"
 #include "core/base/host.h"
@@ -151,13 +151,13 @@ make_machine(p2p_node *self, p2p_node_config config, bool has_sockets, p2pi_excu
                                  .excuse = has_sockets ? excuse : NULL,
                                  .overtakes = has_sockets };
 
-    if (config.own != NULL && config.problem != NULL)
-        return p2p_fail(P2P_EINVAL, "node: config.own and config.problem are both set: expected one of them");
-    if (config.own != NULL) {
-        P2P_TRY(p2pi_app_loop_init(&self->own, config.own));
+    if (config.loop != NULL && config.problem != NULL)
+        return p2p_fail(P2P_EINVAL, "node: config.loop and config.problem are both set: expected one of them");
+    if (config.loop != NULL) {
+        P2P_TRY(p2pi_app_loop_init(&self->own, config.loop));
         config.problem = self->own.problem;
         setup.start = self->own.point;
-        setup.common_kept = self->own.common_kept;
+        setup.common_app_state = self->own.common_app_state;
         setup.gradient = self->own.g;
     }
     P2P_TRY(p2pi_machine_new(&self->driver.machine, &config, setup));
@@ -252,12 +252,12 @@ p2p_node_withdraw(const p2p_node_config *given, p2p_status status)
 }
 
 p2p_status
-p2p_node_open(p2p_node **out, const char *swarm_file, const char *key_file, p2p_vec x)
+p2p_node_new_from_files(p2p_node **out, const char *swarm_file, const char *key_file, p2p_vec x)
 {
     P2PI_NO_CANCEL;
-    const p2p_own_loop own = { .size = sizeof own, .x = x };
+    const p2p_loop_config own = { .size = sizeof own, .x = x };
     p2p_identity identity;
-    p2p_node_config config = { .size = sizeof config, .identity = &identity, .own = &own, .background = 1 };
+    p2p_node_config config = { .size = sizeof config, .identity = &identity, .loop = &own, .background = 1 };
     p2p_status st;
 
     if (out == NULL)

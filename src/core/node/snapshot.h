@@ -24,7 +24,7 @@ typedef struct {
 /** Readers may use the iterate x until p2pi_snapshot_reclaim. */
 void p2pi_snapshot_lend(p2pi_snapshot *self, p2p_view x, uint32_t round);
 void p2pi_snapshot_reclaim(p2pi_snapshot *self);
-/** As p2p_node_read. */
+/** As p2p_node_copy_iterate. */
 p2p_status p2pi_snapshot_read(p2pi_snapshot *self, p2p_vec x, uint32_t *round);
 
 #endif

@@ -10,7 +10,7 @@
 
 struct p2p_node {
     const p2p_swarm *swarm;
-    p2p_swarm *own_swarm; /* read by p2p_node_open */
+    p2p_swarm *own_swarm; /* read by p2p_node_new_from_files */
     p2p_node **listed;    /* entry in a simulator, cleared when the node is destroyed; NULL: none */
     size_t rank;
     uint32_t *finished_runs; /* as in p2pi_machine_setup */

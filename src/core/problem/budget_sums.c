@@ -5,11 +5,11 @@
 #include <string.h>
 
 void
-p2pi_budget_sums_set(p2pi_budget_sums *self, const p2p_local_vt *f, const double *x, const double *estimates,
-                     const double *prices)
+p2pi_budget_sums_set(p2pi_budget_sums *self, const p2p_coupled_definition *f, const double *x,
+                     const double *estimates, const double *prices)
 {
     for (size_t k = 0; k < f->budgets; k++)
-        self[k] = (p2pi_budget_sums){ .excess = x[k] - f->share[k],
+        self[k] = (p2pi_budget_sums){ .excess = x[k] - f->budget_shares[k],
                                       .use = fabs(x[k]),
                                       .low = fmin(estimates[k], prices[k]),
                                       .high = fmax(estimates[k], prices[k]) };
@@ -31,7 +31,8 @@ p2pi_budget_sums_add(p2pi_budget_sums *self, size_t count, const void *other)
 
 /* The reported price of an inequality is never negative, so a negative estimate shows as a disagreement. */
 double
-p2pi_budget_sums_residual(const p2pi_budget_sums *self, const p2p_local_vt *f, double least_use, double least_price)
+p2pi_budget_sums_residual(const p2pi_budget_sums *self, const p2p_coupled_definition *f, double least_use,
+                          double least_price)
 {
     double largest = 0;
 

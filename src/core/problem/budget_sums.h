@@ -12,7 +12,7 @@
 #ifndef P2PI_BUDGET_SUMS_H
 #define P2PI_BUDGET_SUMS_H
 
-#include <p2popt/local.h>
+#include <p2popt/coupled.h>
 #include <stdbool.h>
 
 /** One budget at some nodes. */
@@ -23,12 +23,12 @@ typedef struct {
 } p2pi_budget_sums;
 
 /** Set the f->budgets terms of one node from its x, the prices for which that is optimal, and those that it reports. */
-void p2pi_budget_sums_set(p2pi_budget_sums *self, const p2p_local_vt *f, const double *x, const double *estimates,
-                          const double *prices);
+void p2pi_budget_sums_set(p2pi_budget_sums *self, const p2p_coupled_definition *f, const double *x,
+                          const double *estimates, const double *prices);
 /** Add `count` received sums, which may be unaligned. A NaN among them fails the test. */
 void p2pi_budget_sums_add(p2pi_budget_sums *self, size_t count, const void *other);
 /** Returns the largest relative violation. A use or a price counts as at least the given negligible magnitude. */
-double p2pi_budget_sums_residual(const p2pi_budget_sums *self, const p2p_local_vt *f, double least_use,
+double p2pi_budget_sums_residual(const p2pi_budget_sums *self, const p2p_coupled_definition *f, double least_use,
                                  double least_price);
 
 #endif

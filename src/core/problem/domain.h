@@ -37,7 +37,7 @@ typedef struct {
  */
 p2p_status p2pi_domain_parse(p2pi_domain *out, p2pi_arena *arena, const char *text, size_t count,
                              const p2p_layer *layers);
-/** Add the bounds of p2p_problem_vt to a parsed domain. P2P_EINVAL, P2P_ENOMEM. */
+/** Add the bounds of p2p_problem_definition to a parsed domain. P2P_EINVAL, P2P_ENOMEM. */
 p2p_status p2pi_domain_set_bounds(p2pi_domain *self, p2pi_arena *arena, const double *lower, const double *upper);
 
 /** Returns the part that contains entry k. The domain must have parts. */

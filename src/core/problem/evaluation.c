@@ -7,7 +7,7 @@
 
 #include <math.h>
 #include <p2popt/internal/problem_details.h>
-#include <p2popt/method.h>
+#include <p2popt/unstable/method.h>
 
 p2p_status
 p2pi_problem_unchecked_grad(p2p_problem *self, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
@@ -17,7 +17,7 @@ p2pi_problem_unchecked_grad(p2p_problem *self, p2p_view x, const size_t *idx, si
     P2P_TRY(p2pi_call_samples(self, idx, count));
     self->gradients++;
     if (self->vt == NULL) {
-        P2P_TRY(P2PI_CALL_USER(self, grad, x, idx, count, g));
+        P2P_TRY(P2PI_CALL_USER(self, gradient, x, idx, count, g));
     } else if (self->type == P2P_F32 && self->vt->grad_f32 != NULL) {
         self->vt->grad_f32(self, x.data, idx, idx ? count : self->samples, g.data);
         if (self->weight != 1)
@@ -53,8 +53,8 @@ p2p_problem_value(p2p_problem *self, p2p_view x, const size_t *idx, size_t count
     if (self->vt != NULL && self->vt->value != NULL)
         *value =
             self->weight * self->vt->value(self, p2pi_call_entries(x, self->x), idx, idx ? count : self->samples);
-    else if (self->user.value != NULL)
-        P2P_TRY(P2PI_CALL_USER(self, value, x, idx, count, value));
+    else if (self->user.objective != NULL)
+        P2P_TRY(P2PI_CALL_USER(self, objective, x, idx, count, value));
     else
         P2P_TRY(p2pi_call_lacks(self, "value"));
     return P2P_OK;

@@ -60,7 +60,7 @@ allocate(p2p_problem *self, p2p_view x, difference *d)
 static double
 sign_of(const p2p_problem *self, size_t k)
 {
-    return self->layers[p2pi_layer_of_entry(self, k)].flags & P2P_LAYER_MAX ? -1 : 1;
+    return self->layers[p2pi_layer_of_entry(self, k)].flags & P2P_LAYER_MAXIMISE ? -1 : 1;
 }
 
 /* The prediction uses the step between the rounded points, which may differ from t direction. */

@@ -15,14 +15,14 @@ static const double RESIDUAL_GOAL = 1e-6;
 
 /* The price of a budget is its Lagrange multiplier. That of an inequality is not negative. */
 static double
-price_of(const p2p_local_vt *f, const double *mean, size_t k)
+price_of(const p2p_coupled_definition *f, const double *mean, size_t k)
 {
     return k < f->equalities ? mean[k] : fmax(mean[k], 0);
 }
 
 /* The probe scales the prices by this number. If it is 0, there is no direction to probe. */
 static double
-largest_price(const p2p_local_vt *f, const double *mean)
+largest_price(const p2p_coupled_definition *f, const double *mean)
 {
     double largest = 0;
 
@@ -51,25 +51,26 @@ size_of(const double *a, const double *b, size_t count)
 static double
 probe(p2p_problem *problem, const double *mean, const double *x, double *work, double *excess)
 {
-    const p2p_local_vt *f = p2p_local_table(problem);
+    const p2p_coupled_definition *f = p2p_local_table(problem);
     const double price = largest_price(f, mean);
     double *w = work, *t = w + f->dim, *y = t + f->dim;
-    const double size = size_of(x, f->share, f->budgets), length = size_of(x + f->budgets, x + f->budgets, f->shared);
+    const double size = size_of(x, f->budget_shares, f->budgets),
+                 length = size_of(x + f->budgets, x + f->budgets, f->shared_count);
     double squares = 0, unused;
 
     for (size_t k = 0; k < f->dim; k++) {
-        w[k] = k < f->budgets + f->shared ? price * size / (length * length) : 0;
+        w[k] = k < f->budgets + f->shared_count ? price * size / (length * length) : 0;
         if (k < f->budgets)
-            w[k] = isinf(f->share[k]) ? price / size : far * fmax(1, price / size);
+            w[k] = isinf(f->budget_shares[k]) ? price / size : far * fmax(1, price / size);
         t[k] = y[k] = x[k];
-        if (k < f->budgets && !isinf(f->share[k]))
-            t[k] = f->share[k] - far * size * price_of(f, mean, k) / price;
+        if (k < f->budgets && !isinf(f->budget_shares[k]))
+            t[k] = f->budget_shares[k] - far * size * price_of(f, mean, k) / price;
     }
     if (p2p_local_solve(problem, w, t, y, &unused) != P2P_OK)
         return INFINITY;
     for (size_t k = 0; k < f->budgets; k++) {
-        excess[k] = isinf(f->share[k]) ? -far * size : y[k] - f->share[k];
-        squares += isinf(f->share[k]) ? 0 : excess[k] * excess[k];
+        excess[k] = isinf(f->budget_shares[k]) ? -far * size : y[k] - f->budget_shares[k];
+        squares += isinf(f->budget_shares[k]) ? 0 : excess[k] * excess[k];
     }
     return squares < far * size * size ? (size + squares / size) / far : INFINITY;
 }
@@ -102,7 +103,7 @@ p2p_status
 p2pi_local_feasibility(const p2p_problem *problem, const double *mean, const p2pi_evidence *evidence,
                        const double *excess)
 {
-    const p2p_local_vt *f = p2p_local_table(problem);
+    const p2p_coupled_definition *f = p2p_local_table(problem);
     size_t dearest = 0;
     double sum = 0, prices = 0;
 

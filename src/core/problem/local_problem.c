@@ -18,7 +18,7 @@ enum { GRADIENT_STEPS = 30 };
 enum { DIM_MAX = 1 << 24 }; /* entries of x, and shared entries of a message */
 
 typedef struct {
-    p2p_local_vt table;
+    p2p_coupled_definition table;
     void *user;
     double *g;           /* scratch for a gradient */
     char spec[96];       /* neighbours compare it */
@@ -28,28 +28,28 @@ typedef struct {
 /* ---- the vtable */
 
 static p2p_status
-check_sizes(const p2p_local_vt *f)
+check_sizes(const p2p_coupled_definition *f)
 {
     if (f->dim == 0 || f->dim > DIM_MAX)
         return p2p_fail(P2P_EINVAL, "dim is %zu: expected 1 to %d", f->dim, DIM_MAX);
-    if (f->budgets > f->dim || f->shared > f->dim - f->budgets)
+    if (f->budgets > f->dim || f->shared_count > f->dim - f->budgets)
         return p2p_fail(P2P_EINVAL, "%zu budgets and %zu shared entries: expected at most dim = %zu together",
-                        f->budgets, f->shared, f->dim);
+                        f->budgets, f->shared_count, f->dim);
     if (f->equalities > f->budgets)
         return p2p_fail(P2P_EINVAL, "%zu equalities: expected at most the %zu budgets", f->equalities, f->budgets);
-    if (f->width < f->shared || f->width > DIM_MAX)
-        return p2p_fail(P2P_EINVAL, "width is %zu: expected shared = %zu to %d", f->width, f->shared, DIM_MAX);
+    if (f->width < f->shared_count || f->width > DIM_MAX)
+        return p2p_fail(P2P_EINVAL, "width is %zu: expected shared = %zu to %d", f->width, f->shared_count, DIM_MAX);
     if (f->budgets + f->width == 0)
         return p2p_fail(P2P_EINVAL, "nothing couples the nodes: expected budgets or shared entries");
-    for (size_t k = 0; f->share != NULL && k < f->budgets; k++)
-        if (!isfinite(f->share[k]) && (k < f->equalities || !(f->share[k] > 0)))
+    for (size_t k = 0; f->budget_shares != NULL && k < f->budgets; k++)
+        if (!isfinite(f->budget_shares[k]) && (k < f->equalities || !(f->budget_shares[k] > 0)))
             return p2p_fail(P2P_EINVAL, "share[%zu] is %g: expected a finite number, or infinity for an inequality",
-                            k, f->share[k]);
+                            k, f->budget_shares[k]);
     return P2P_OK;
 }
 
 static p2p_status
-check_warm_start(const p2p_local_vt *f)
+check_warm_start(const p2p_coupled_definition *f)
 {
     if ((f->warm_start == NULL) != (f->warm_start_count == 0))
         return p2p_fail(P2P_EINVAL, "warm_start and warm_start_count: expected both or neither");
@@ -61,16 +61,16 @@ check_warm_start(const p2p_local_vt *f)
 
 /* A copy ties a shared entry of this node to one of a neighbour. Both indices must lie in the message. */
 static p2p_status
-check_copies(const p2p_local_vt *f)
+check_copies(const p2p_coupled_definition *f)
 {
     if (f->copy_count > 0 && f->copies == NULL)
         return p2p_fail(P2P_EINVAL, "copies is NULL: expected %zu copies", f->copy_count);
     for (size_t i = 0; i < f->copy_count; i++) {
-        const p2p_copy *c = &f->copies[i];
+        const p2p_consensus_constraint *c = &f->copies[i];
 
-        if (c->entry < f->budgets || c->entry - f->budgets >= f->shared)
+        if (c->entry < f->budgets || c->entry - f->budgets >= f->shared_count)
             return p2p_fail(P2P_EINVAL, "copy %zu: entry is %zu: expected one of the %zu shared entries from %zu", i,
-                            c->entry, f->shared, f->budgets);
+                            c->entry, f->shared_count, f->budgets);
         if (c->source < f->budgets || c->source - f->budgets >= f->width)
             return p2p_fail(P2P_EINVAL, "copy %zu: source is %zu: expected one of the width = %zu entries from %zu",
                             i, c->source, f->width, f->budgets);
@@ -79,33 +79,33 @@ check_copies(const p2p_local_vt *f)
 }
 
 static double
-lower_bound(const p2p_local_vt *f, size_t k)
+lower_bound(const p2p_coupled_definition *f, size_t k)
 {
-    return f->lo != NULL ? f->lo[k] : -INFINITY;
+    return f->lower != NULL ? f->lower[k] : -INFINITY;
 }
 
 static double
-upper_bound(const p2p_local_vt *f, size_t k)
+upper_bound(const p2p_coupled_definition *f, size_t k)
 {
-    return f->hi != NULL ? f->hi[k] : INFINITY;
+    return f->upper != NULL ? f->upper[k] : INFINITY;
 }
 
 /* The application either solves its subproblem itself, or provides the gradient and L that `descend` needs. */
 static p2p_status
-check_solver(const p2p_local_vt *f)
+check_solver(const p2p_coupled_definition *f)
 {
-    if ((f->solve == NULL) == (f->grad == NULL))
-        return p2p_fail(P2P_EINVAL, "solve and grad: expected exactly one of them");
-    if (f->solve != NULL && (f->smoothness != 0 || f->lo != NULL || f->hi != NULL))
-        return p2p_fail(P2P_EINVAL, "smoothness, lo and hi have no effect with solve: expected grad");
-    if (f->grad != NULL && !(f->smoothness > 0 && isfinite(f->smoothness)))
+    if ((f->solve == NULL) == (f->gradient == NULL))
+        return p2p_fail(P2P_EINVAL, "solve and gradient: expected exactly one of them");
+    if (f->solve != NULL && (f->smoothness != 0 || f->lower != NULL || f->upper != NULL))
+        return p2p_fail(P2P_EINVAL, "smoothness, lower and upper have no effect with solve: expected gradient");
+    if (f->gradient != NULL && !(f->smoothness > 0 && isfinite(f->smoothness)))
         return p2p_fail(P2P_EINVAL, "smoothness is %g: expected a finite number above 0", f->smoothness);
     for (size_t k = 0; k < f->dim; k++) {
         const double lo = lower_bound(f, k), hi = upper_bound(f, k);
 
         if (!(lo <= hi && lo < INFINITY && hi > -INFINITY))
-            return p2p_fail(P2P_EINVAL, "entry %zu: lo is %g and hi is %g: expected a number between them", k, lo,
-                            hi);
+            return p2p_fail(P2P_EINVAL, "entry %zu: lower is %g and upper is %g: expected a number between them", k,
+                            lo, hi);
     }
     return P2P_OK;
 }
@@ -121,7 +121,7 @@ copy_of(p2pi_arena *arena, const void *from, size_t count, size_t size)
 
 /* Copy the vtable and its arrays into the problem, so that the application need not keep them. */
 static p2p_status
-attach(p2p_problem *problem, p2p_local_vt f, void *user)
+attach(p2p_problem *problem, p2p_coupled_definition f, void *user)
 {
     p2pi_arena *arena = problem->arena;
     local_problem *self = p2pi_arena_take(arena, sizeof *self);
@@ -129,11 +129,11 @@ attach(p2p_problem *problem, p2p_local_vt f, void *user)
     if (self == NULL)
         return P2P_ENOMEM;
     f.size = sizeof f;
-    f.share = copy_of(arena, f.share, f.budgets, sizeof *f.share);
+    f.budget_shares = copy_of(arena, f.budget_shares, f.budgets, sizeof *f.budget_shares);
     f.copies = copy_of(arena, f.copies, f.copy_count, sizeof *f.copies);
     f.warm_start = copy_of(arena, f.warm_start, f.warm_start_count, sizeof *f.warm_start);
-    f.lo = f.lo != NULL ? copy_of(arena, f.lo, f.dim, sizeof *f.lo) : NULL;
-    f.hi = f.hi != NULL ? copy_of(arena, f.hi, f.dim, sizeof *f.hi) : NULL;
+    f.lower = f.lower != NULL ? copy_of(arena, f.lower, f.dim, sizeof *f.lower) : NULL;
+    f.upper = f.upper != NULL ? copy_of(arena, f.upper, f.dim, sizeof *f.upper) : NULL;
     *self = (local_problem){ .table = f, .user = user, .g = copy_of(arena, NULL, f.dim, sizeof *self->g) };
     snprintf(self->spec, sizeof self->spec, "local:budgets=%zu,equalities=%zu,width=%zu", f.budgets, f.equalities,
              f.width);
@@ -152,24 +152,25 @@ refuse_gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec
 }
 
 p2p_status
-p2p_problem_local(p2p_problem **out, const p2p_local_vt *given, void *user)
+p2p_problem_new_coupled(p2p_problem **out, const p2p_coupled_definition *given, void *user)
 {
     p2p_layer layer = { .name = "message", .rows = 0, .cols = 1, .offset = 0, .flags = 0 };
-    const p2p_problem_vt message = { .size = sizeof message,
-                                     .layers = &layer,
-                                     .layer_count = 1,
-                                     .samples = 0,
-                                     .flags = P2P_PROBLEM_ZERO,
-                                     .grad = refuse_gradient };
-    p2p_local_vt f;
+    const p2p_problem_definition message = { .size = sizeof message,
+                                             .layers = &layer,
+                                             .layer_count = 1,
+                                             .samples = 0,
+                                             .flags = P2P_PROBLEM_CONSENSUS,
+                                             .gradient = refuse_gradient };
+    p2p_coupled_definition f;
     p2p_status st;
 
     if (out != NULL)
         *out = NULL;
     if (out == NULL || given == NULL)
         return p2pi_fail_null(__func__);
-    P2P_TRY(p2pi_sized_read("p2p_local_vt", given, P2PI_SIZE_WITH(p2p_local_vt, hi), &f, sizeof f));
-    f.width = f.width > 0 ? f.width : f.shared;
+    P2P_TRY(p2pi_sized_read("p2p_coupled_definition", given, P2PI_SIZE_WITH(p2p_coupled_definition, upper), &f,
+                            sizeof f));
+    f.width = f.width > 0 ? f.width : f.shared_count;
     st = check_sizes(&f);
     if (st == P2P_OK)
         st = check_copies(&f);
@@ -180,17 +181,17 @@ p2p_problem_local(p2p_problem **out, const p2p_local_vt *given, void *user)
     if (st != P2P_OK)
         return p2pi_fail_context(st, "local problem");
     layer.rows = f.budgets + f.width;
-    P2P_TRY(p2p_problem_callback(out, &message, NULL, P2P_F64));
+    P2P_TRY(p2p_problem_new_custom(out, &message, NULL, P2P_F64));
     st = attach(*out, f, user);
     if (st != P2P_OK)
         p2p_problem_destroy(out);
     return st;
 }
 
-const p2p_local_vt *
+const p2p_coupled_definition *
 p2p_local_table(const p2p_problem *problem)
 {
-    if (problem == NULL || problem->user.grad != refuse_gradient)
+    if (problem == NULL || problem->user.gradient != refuse_gradient)
         return NULL;
     return &((const local_problem *)problem->user_data)->table;
 }
@@ -210,7 +211,7 @@ check_result(const char *function, p2p_status st, const double *result, size_t d
 }
 
 static double
-project(const p2p_local_vt *f, size_t k, double value)
+project(const p2p_coupled_definition *f, size_t k, double value)
 {
     return fmin(fmax(value, lower_bound(f, k)), upper_bound(f, k));
 }
@@ -222,11 +223,11 @@ project(const p2p_local_vt *f, size_t k, double value)
 static p2p_status
 descend(local_problem *self, const double *w, const double *t, double *x, double *residual)
 {
-    const p2p_local_vt *f = &self->table;
+    const p2p_coupled_definition *f = &self->table;
 
     *residual = 0;
     ++*self->gradients;
-    P2P_TRY(check_result("grad", P2PI_CALLBACK(f->grad(self->user, x, self->g)), self->g, f->dim));
+    P2P_TRY(check_result("gradient", P2PI_CALLBACK(f->gradient(self->user, x, self->g)), self->g, f->dim));
     p2pi_keep_alive();
     for (size_t k = 0; k < f->dim; k++) {
         const double next = project(f, k, x[k] - (self->g[k] + w[k] * (x[k] - t[k])) / (f->smoothness + w[k]));
@@ -240,11 +241,11 @@ descend(local_problem *self, const double *w, const double *t, double *x, double
 p2p_status
 p2p_local_solve(p2p_problem *problem, const double *w, const double *t, double *x, double *residual)
 {
-    const p2p_local_vt *f = p2p_local_table(problem);
+    const p2p_coupled_definition *f = p2p_local_table(problem);
     local_problem *self;
 
     if (f == NULL)
-        return p2p_fail(P2P_EINVAL, "%s: expected a problem created by p2p_problem_local", __func__);
+        return p2p_fail(P2P_EINVAL, "%s: expected a problem created by p2p_problem_new_coupled", __func__);
     if (problem->muted)
         return p2p_fail(P2P_EINVAL, "%s: the run has not started", __func__);
     self = problem->user_data;

@@ -1,8 +1,8 @@
 /* Minibatch sampling: selects the local samples for step t. */
 #include "core/problem/problems.h"
 
-#include <p2popt/oracle.h>
 #include <p2popt/random.h>
+#include <p2popt/unstable/oracle.h>
 
 #include <string.h>
 

@@ -29,12 +29,12 @@ p2pi_problem_make_scratch(p2p_problem *self)
 
 /* Validate the vtable of a user-defined problem. Its layers must be contiguous, and their size must not overflow. */
 static p2p_status
-check_table(const p2p_problem_vt *table)
+check_table(const p2p_problem_definition *table)
 {
     size_t offset = 0;
 
-    if (table->grad == NULL || table->layers == NULL || table->layer_count == 0)
-        return p2p_fail(P2P_EINVAL, "problem vtable: grad and at least one layer are required");
+    if (table->gradient == NULL || table->layers == NULL || table->layer_count == 0)
+        return p2p_fail(P2P_EINVAL, "problem vtable: gradient and at least one layer are required");
     if (table->set != NULL && table->prox != NULL)
         return p2p_fail(P2P_EINVAL, "problem vtable: set and prox: expected at most one of them");
     if ((table->lower != NULL || table->upper != NULL) && table->prox != NULL)
@@ -58,7 +58,7 @@ check_table(const p2p_problem_vt *table)
 
 /* Bounds belong to a domain, so a vtable without a set gets the set "none". */
 static p2p_status
-open_set(p2p_problem *self, const p2p_problem_vt *table)
+open_set(p2p_problem *self, const p2p_problem_definition *table)
 {
     P2P_TRY(p2pi_problem_set(self, table->set != NULL ? table->set : "none"));
     if (table->lower == NULL && table->upper == NULL)
@@ -70,12 +70,12 @@ open_set(p2p_problem *self, const p2p_problem_vt *table)
 
 /* The layers and the set are copied, so the vtable's pointers to them are not used again. */
 static p2p_status
-open_table(p2p_problem *self, const p2p_problem_vt *table)
+open_table(p2p_problem *self, const p2p_problem_definition *table)
 {
     self->flags = table->flags | (table->prox != NULL ? P2P_PROBLEM_PROX : 0);
     self->samples = table->samples;
     self->smoothness = table->smoothness;
-    self->convexity = table->convexity;
+    self->convexity = table->strong_convexity;
     for (const p2p_layer *l = table->layers; l < table->layers + table->layer_count; l++) {
         const char *name = p2pi_arena_text(self->arena, l->name);
 
@@ -86,14 +86,15 @@ open_table(p2p_problem *self, const p2p_problem_vt *table)
 }
 
 p2p_status
-p2p_problem_callback(p2p_problem **out, const p2p_problem_vt *given, void *user, p2p_dtype type)
+p2p_problem_new_custom(p2p_problem **out, const p2p_problem_definition *given, void *user, p2p_dtype type)
 {
-    p2p_problem_vt table;
+    p2p_problem_definition table;
     p2p_problem *self;
     p2p_status st;
 
     *out = NULL;
-    P2P_TRY(p2pi_sized_read("problem vtable", given, P2PI_SIZE_WITH(p2p_problem_vt, grad), &table, sizeof table));
+    P2P_TRY(p2pi_sized_read("problem vtable", given, P2PI_SIZE_WITH(p2p_problem_definition, gradient), &table,
+                            sizeof table));
     P2P_TRY(check_table(&table));
     if ((self = calloc(1, sizeof *self)) == NULL)
         return p2pi_fail_memory("problem", sizeof *self);
@@ -134,16 +135,16 @@ no_gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
     return p2p_fail(P2P_ENOTSUP, "a subset of the layers has no separate gradient: use the point functions");
 }
 
-static p2p_optimiser
+static p2p_optimiser_buffers
 optimiser_of_range(const p2p_problem *whole, size_t from, size_t dim)
 {
-    p2p_optimiser range = whole->optimiser;
+    p2p_optimiser_buffers range = whole->optimiser;
 
     range.dual = p2pi_subvector(range.dual, from, dim);
-    if (range.squares.data != NULL)
-        range.squares = p2pi_subvector(range.squares, from, dim);
+    if (range.second_moments.data != NULL)
+        range.second_moments = p2pi_subvector(range.second_moments, from, dim);
     for (size_t i = 1; i < whole->layer_count && whole->layers[i].offset <= from; i++)
-        range.rates++;
+        range.learning_rates++;
     return range;
 }
 
@@ -154,12 +155,12 @@ p2p_status
 p2pi_problem_of_range(p2p_problem **out, const p2p_problem *whole, size_t from, size_t dim)
 {
     p2p_layer *layers = malloc(whole->layer_count * sizeof *layers);
-    p2p_problem_vt table = { .size = sizeof table,
-                             .layers = layers,
-                             .layer_count = 0,
-                             .samples = whole->samples,
-                             .flags = whole->flags,
-                             .grad = no_gradient };
+    p2p_problem_definition table = { .size = sizeof table,
+                                     .layers = layers,
+                                     .layer_count = 0,
+                                     .samples = whole->samples,
+                                     .flags = whole->flags,
+                                     .gradient = no_gradient };
     p2p_status st;
 
     if (layers == NULL)
@@ -173,7 +174,7 @@ p2pi_problem_of_range(p2p_problem **out, const p2p_problem *whole, size_t from, 
                 .name = l->name, .rows = (end - first) / cols, .cols = cols, .offset = first - from, .flags = l->flags
             };
     }
-    st = p2p_problem_callback(out, &table, NULL, whole->type);
+    st = p2p_problem_new_custom(out, &table, NULL, whole->type);
     free(layers);
     if (st == P2P_OK && whole->optimiser.size > 0)
         (*out)->optimiser = optimiser_of_range(whole, from, dim);
@@ -189,12 +190,12 @@ p2pi_problem_is_built_in(const p2p_problem *self)
 }
 
 void
-p2p_problem_set_optimiser(p2p_problem *self, const p2p_optimiser *optimiser)
+p2p_problem_set_optimiser(p2p_problem *self, const p2p_optimiser_buffers *optimiser)
 {
     self->optimiser = *optimiser;
 }
 
-const p2p_optimiser *
+const p2p_optimiser_buffers *
 p2p_problem_optimiser(const p2p_problem *self)
 {
     return self->optimiser.size > 0 ? &self->optimiser : NULL;

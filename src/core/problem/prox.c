@@ -28,7 +28,7 @@ static const p2p_option l1_ball_options[] = { { "r", P2P_OPT_REAL, "1", "(0", NU
 static const p2p_option simplex_options[] = { { "total", P2P_OPT_REAL, "1", "(0", NULL, "sum of the entries",
                                                 offsetof(p2pi_prox, a) },
                                               { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 } };
-static const p2p_entry regularisers[] = {
+static const p2p_component_info regularisers[] = {
     [NONE] = { "none", "no regulariser", "", NULL, sizeof(p2pi_prox) },
     [L1] = { "l1", "lambda ||x||_1", "", l1_options, sizeof(p2pi_prox) },
     [BOX] = { "box", "lo <= x_i <= hi", "", box_options, sizeof(p2pi_prox) },
@@ -39,7 +39,7 @@ static const p2p_entry regularisers[] = {
 };
 
 /* Enumerate the table for p2pi_spec_find. Returns NULL after the last entry. */
-static const p2p_entry *
+static const p2p_component_info *
 regulariser(size_t i)
 {
     return i < sizeof regularisers / sizeof regularisers[0] ? &regularisers[i] : NULL;

@@ -33,7 +33,7 @@ method_fits(const p2p_method *method)
 static bool
 swarm_fits(const p2pi_engine_config *c)
 {
-    const unsigned other = P2P_PROBLEM_ZERO | (c->table->traits & P2P_METHOD_GAMES ? 0 : P2P_PROBLEM_GAME);
+    const unsigned other = P2P_PROBLEM_CONSENSUS | (c->table->traits & P2P_METHOD_VI ? 0 : P2P_PROBLEM_GAME);
 
     if (c->aggregator != NULL)
         return false;
@@ -59,7 +59,7 @@ options_fit(const p2p_method_options *o)
  * Adam's, for example, depends on the scale of x.
  */
 static bool
-optimiser_fits(const p2p_entry *entry, const void *values)
+optimiser_fits(const p2p_component_info *entry, const void *values)
 {
     const p2p_option *o = entry->options != NULL ? p2pi_option_find(entry->options, p2pi_span_of("optimiser")) : NULL;
 
@@ -75,7 +75,7 @@ static bool
 speed_is_predictable(const p2pi_engine_config *c, const p2p_method_options *o)
 {
     const unsigned traits = c->table->traits;
-    const bool exact = (traits & P2P_METHOD_SEARCH) || ((traits & P2P_METHOD_EXACT) && !(traits & P2P_METHOD_GAMES));
+    const bool exact = (traits & P2P_METHOD_SEARCH) || ((traits & P2P_METHOD_EXACT) && !(traits & P2P_METHOD_VI));
     const bool noisy = c->batch.samples > 0 || c->noisy_rounds > 0 || c->channel != NULL;
     const bool constant = p2pi_schedule_is_constant(&o->schedule);
 
@@ -97,7 +97,7 @@ value_of(const p2p_method_options *values, const p2p_option *o)
 static p2p_status
 find_unknowns(const p2pi_engine_config *config, unknowns *out)
 {
-    const p2p_entry *entry = &config->table->entry;
+    const p2p_component_info *entry = &config->table->entry;
     const char *colon = strchr(config->method, ':');
 
     *out = (unknowns){ .values = malloc(entry->param_size) };
@@ -144,7 +144,7 @@ p2pi_factors_values(const p2pi_engine_config *config, const p2p_method_options *
 static p2p_status
 write_spec(const p2pi_engine_config *config, const double *factors, bool multiply, char spec[P2PI_SPEC_MAX])
 {
-    const p2p_entry *entry = &config->table->entry;
+    const p2p_component_info *entry = &config->table->entry;
     unknowns u;
     p2p_status st = find_unknowns(config, &u);
 

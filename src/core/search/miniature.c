@@ -48,16 +48,17 @@ delay_of(const p2pi_miniature *self, const p2p_compressor *compressor, double *d
     double error;
 
     *delay = INFINITY;
-    if (c->traits & P2P_LOSSLESS) {
+    if (c->traits & P2P_COMPRESSOR_LOSSLESS) {
         *delay = 1;
-    } else if ((c->traits & P2P_ABSOLUTE) && (self->config.table->traits & P2P_METHOD_RANGE)) {
+    } else if ((c->traits & P2P_COMPRESSOR_ABSOLUTE) && (self->config.table->traits & P2P_METHOD_RANGE)) {
         *delay = 2;
-    } else if (c->bias < 1 && !(c->traits & (P2P_CONTRACTIVE | P2P_STATEFUL))) {
+    } else if (c->bias < 1 && !(c->traits & (P2P_COMPRESSOR_CONTRACTIVE | P2P_COMPRESSOR_STATEFUL))) {
         *delay = (1 + c->variance) / (1 - c->bias * c->bias);
-    } else if ((c->traits & (P2P_UNBIASED | P2P_CONTRACTIVE)) && !(c->traits & P2P_STATEFUL)) {
+    } else if ((c->traits & (P2P_COMPRESSOR_UNBIASED | P2P_COMPRESSOR_CONTRACTIVE)) &&
+               !(c->traits & P2P_COMPRESSOR_STATEFUL)) {
         P2P_TRY(p2pi_pool_compressor_error(self->config.pool, compressor, &error));
-        if ((c->traits & P2P_UNBIASED) || error < 1)
-            *delay = c->traits & P2P_UNBIASED ? 1 + error : 1 / (1 - error);
+        if ((c->traits & P2P_COMPRESSOR_UNBIASED) || error < 1)
+            *delay = c->traits & P2P_COMPRESSOR_UNBIASED ? 1 + error : 1 / (1 - error);
     }
     return P2P_OK;
 }
@@ -72,11 +73,11 @@ lag_of(const p2pi_miniature *self, const p2p_compressor_constants *c, double del
     const double dense = 8 * (double)(self->shape.dim * p2p_dtype_size(self->shape.type));
     const double fraction = c->delta > 0 ? c->delta : c->bits_nominal / dense;
 
-    if ((c->traits & P2P_SPARSE) && !(c->traits & P2P_LOSSLESS) && fraction > 0)
+    if ((c->traits & P2P_COMPRESSOR_SPARSE) && !(c->traits & P2P_COMPRESSOR_LOSSLESS) && fraction > 0)
         return 1 / fraction;
     if (isfinite(delay))
         return delay;
-    return c->traits & P2P_ABSOLUTE ? 1 : USUAL_LAG;
+    return c->traits & P2P_COMPRESSOR_ABSOLUTE ? 1 : USUAL_LAG;
 }
 
 /* Finds the largest delay and lag of the method's compressors, which creating an engine has put into the pool. */

@@ -353,13 +353,14 @@ new_entries(p2pi_surrogate *self)
 static p2p_status
 allocate(p2pi_surrogate *self)
 {
-    const unsigned game = self->is.game ? P2P_PROBLEM_GAME : 0, flags = self->is.consensus ? P2P_PROBLEM_ZERO : game;
-    const p2p_problem_vt table = { .size = sizeof table,
-                                   .layers = self->is.layers,
-                                   .layer_count = self->is.layer_count,
-                                   .flags = flags,
-                                   .grad = gradient,
-                                   .start = self->is.consensus ? start_apart : NULL };
+    const unsigned game = self->is.game ? P2P_PROBLEM_GAME : 0,
+                   flags = self->is.consensus ? P2P_PROBLEM_CONSENSUS : game;
+    const p2p_problem_definition table = { .size = sizeof table,
+                                           .layers = self->is.layers,
+                                           .layer_count = self->is.layer_count,
+                                           .flags = flags,
+                                           .gradient = gradient,
+                                           .start = self->is.consensus ? start_apart : NULL };
 
     self->optimum = new_entries(self);
     self->share = new_entries(self);
@@ -376,7 +377,7 @@ allocate(p2pi_surrogate *self)
             self->of[i].real = new_entries(self);
             self->of[i].imaginary = new_entries(self);
         }
-        P2P_TRY(p2p_problem_callback(&self->of[i].problem, &table, &self->of[i], self->is.type));
+        P2P_TRY(p2p_problem_new_custom(&self->of[i].problem, &table, &self->of[i], self->is.type));
     }
     return p2pi_arena_status(self->arena);
 }

@@ -77,9 +77,9 @@ p2p_simulator_node(p2p_simulator *self, p2p_node **out, const p2p_node_config *g
         return p2pi_fail_null(__func__);
     *out = NULL;
     P2P_TRY(p2pi_config_take(&config, given));
-    if (p2pi_table_of(&config).sent_log != NULL)
+    if (p2pi_table_of(&config).audit_log != NULL)
         return p2p_fail(P2P_ENOTSUP,
-                        "simulator: config.table->sent_log is for a real site: leave it 0, or use p2p_node_new");
+                        "simulator: config.data->audit_log is for a real site: leave it 0, or use p2p_node_new");
     P2P_TRY(check_place(self, config.swarm, config.rank));
     P2P_TRY(p2pi_node_new(out, &config, self->network, &self->of[config.rank].finished_runs));
     self->topology = config.swarm->layout->hash;

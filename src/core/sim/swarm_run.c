@@ -270,7 +270,7 @@ refuse_members_of_one_node(const p2p_node_config *config)
         const char *name;
         bool is_set;
     } members[] = {
-        { "own", config->own != NULL },
+        { "loop", config->loop != NULL },
         { "background", config->background != 0 },
         { "rank", config->rank != 0 },
         { "identity", config->identity != NULL },
@@ -280,9 +280,9 @@ refuse_members_of_one_node(const p2p_node_config *config)
         { "listen_fd", config->listen_fd != 0 },
         { "on_ask", config->on_ask != NULL },
         { "on_round", config->on_round != NULL },
-        { "on_check", config->on_check != NULL },
+        { "on_model", config->on_model != NULL },
         { "on_withdraw", config->on_withdraw != NULL },
-        { "table->sent_log", p2pi_table_of(config).sent_log != NULL },
+        { "data->audit_log", p2pi_table_of(config).audit_log != NULL },
     };
 
     for (size_t i = 0; i < sizeof members / sizeof *members; i++)

@@ -56,16 +56,16 @@ is_useful(const advice_search *self, const p2p_method *method)
     for (size_t i = 0; i < self->count; i++)
         if (self->found[i] == method)
             return false;
-    if ((method->traits & P2P_METHOD_CONSENSUS) && !(kind & P2P_PROBLEM_ZERO))
+    if ((method->traits & P2P_METHOD_CONSENSUS) && !(kind & P2P_PROBLEM_CONSENSUS))
         return false;
-    if ((kind & P2P_PROBLEM_ZERO) &&
+    if ((kind & P2P_PROBLEM_CONSENSUS) &&
         ((method->traits & P2P_METHOD_ROOT) || !(method->traits & (P2P_METHOD_CONSENSUS | P2P_METHOD_EXACT))))
         return false;
-    if ((method->traits & (P2P_METHOD_GAMES | P2P_METHOD_ROBUST)) == P2P_METHOD_GAMES && !(kind & P2P_PROBLEM_GAME))
+    if ((method->traits & (P2P_METHOD_VI | P2P_METHOD_ROBUST)) == P2P_METHOD_VI && !(kind & P2P_PROBLEM_GAME))
         return false;
     if ((self->swarm->values.aggregator.traits & P2P_SPEC_ROBUST) && !(method->traits & P2P_METHOD_ROBUST))
         return false;
-    if (self->swarm->values.is_first_order && (method->traits & P2P_METHOD_SKETCHES))
+    if (self->swarm->values.is_first_order && (method->traits & P2P_METHOD_SECOND_ORDER))
         return false;
     return method != self->refused && p2pi_method_is_built_in(method);
 }

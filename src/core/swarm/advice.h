@@ -7,7 +7,7 @@
 
 #include "core/swarm/description.h"
 
-#include <p2popt/method.h>
+#include <p2popt/unstable/method.h>
 
 /** Returns true if a node would start with these values on this graph. */
 typedef bool p2pi_accepts_fn(void *user, const p2pi_description *values, const p2pi_layout *layout);

@@ -1,5 +1,5 @@
 /*
- * Converts peer records (p2p_card) to and from configuration entries and the one-line format "KEY SIGNING-KEY
+ * Converts peer records (p2p_peer) to and from configuration entries and the one-line format "KEY SIGNING-KEY
  * ENDPOINT NAME".
  */
 #include "core/swarm/card_text.h"
@@ -16,7 +16,7 @@
 #define ALPHANUMERIC "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 
 p2p_status
-p2pi_swarm_add_card(p2p_swarm *swarm, const p2p_card *card)
+p2pi_swarm_add_card(p2p_swarm *swarm, const p2p_peer *card)
 {
     const size_t rank = swarm->count;
 
@@ -33,7 +33,7 @@ copy(char *field, size_t cap, const char *text)
 }
 
 void
-p2pi_swarm_card(const p2p_swarm *swarm, size_t rank, p2p_card *out)
+p2pi_swarm_card(const p2p_swarm *swarm, size_t rank, p2p_peer *out)
 {
     copy(out->name, sizeof out->name, p2p_swarm_node_name(swarm, rank));
     copy(out->endpoint, sizeof out->endpoint, p2p_swarm_endpoint(swarm, rank));
@@ -42,7 +42,7 @@ p2pi_swarm_card(const p2p_swarm *swarm, size_t rank, p2p_card *out)
 }
 
 void
-p2pi_swarm_founder(const p2p_swarm *swarm, size_t rank, p2p_card *out)
+p2pi_swarm_founder(const p2p_swarm *swarm, size_t rank, p2p_peer *out)
 {
     const p2pi_member *founder = &swarm->members[rank];
 
@@ -83,7 +83,7 @@ has_usable_host(const char *endpoint)
 
 /* A peer record is valid if a configuration accepts it and it does not refer to a local file. */
 static p2p_status
-check(const p2p_card *card)
+check(const p2p_peer *card)
 {
     p2p_swarm *trial;
     p2p_status st;
@@ -104,7 +104,7 @@ check(const p2p_card *card)
 }
 
 p2p_status
-p2pi_card_make(p2p_card *out, const char *name, const char *endpoint, const p2p_identity *identity)
+p2pi_card_make(p2p_peer *out, const char *name, const char *endpoint, const p2p_identity *identity)
 {
     memset(out, 0, sizeof *out);
     if (!copy(out->name, sizeof out->name, name))
@@ -117,14 +117,14 @@ p2pi_card_make(p2p_card *out, const char *name, const char *endpoint, const p2p_
 }
 
 bool
-p2pi_card_is_same_site(const p2p_card *a, const p2p_card *b)
+p2pi_card_is_same_site(const p2p_peer *a, const p2p_peer *b)
 {
     return strcmp(a->public_key, b->public_key) == 0 && strcmp(a->signing_key, b->signing_key) == 0 &&
            strcmp(a->endpoint, b->endpoint) == 0;
 }
 
 void
-p2pi_card_format(const p2p_card *card, char text[P2PI_CARD_TEXT])
+p2pi_card_format(const p2p_peer *card, char text[P2PI_CARD_TEXT])
 {
     snprintf(text, P2PI_CARD_TEXT, "%s %s %s %s", card->public_key, card->signing_key, card->endpoint, card->name);
 }
@@ -144,7 +144,7 @@ take(p2pi_span *rest, char *field, size_t cap)
 }
 
 p2p_status
-p2pi_card_parse(p2p_card *out, const char *text, size_t len)
+p2pi_card_parse(p2p_peer *out, const char *text, size_t len)
 {
     p2pi_span rest = { text, len };
     p2p_status st;

@@ -9,7 +9,7 @@
 #include <stdio.h>
 
 static p2p_status
-measure_spec(const char *spec, const p2p_shape *shape, unsigned *traits, double *error)
+measure_spec(const char *spec, const p2p_vector_shape *shape, unsigned *traits, double *error)
 {
     p2p_compressor *compressor;
     p2p_status st;
@@ -22,7 +22,7 @@ measure_spec(const char *spec, const p2p_shape *shape, unsigned *traits, double 
 }
 
 double
-p2pi_gossip_excess_error(const char *spec, const p2p_shape *shape)
+p2pi_gossip_excess_error(const char *spec, const p2p_vector_shape *shape)
 {
     char rotated[P2PI_SPEC_MAX + sizeof "rotated()"];
     unsigned traits = 0;

@@ -8,6 +8,6 @@
  * Returns the excess error u of error_gains.h, which is 0 for the default compressor. It is also 0 if the compressor
  * does not fit the shape, because the nodes report that.
  */
-double p2pi_gossip_excess_error(const char *spec, const p2p_shape *shape);
+double p2pi_gossip_excess_error(const char *spec, const p2p_vector_shape *shape);
 
 #endif

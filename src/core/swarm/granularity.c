@@ -10,7 +10,7 @@
 
 #include <fnmatch.h>
 #include <p2popt/internal/suggestion.h>
-#include <p2popt/method.h>
+#include <p2popt/unstable/method.h>
 #include <p2popt/vector.h>
 #include <stdio.h>
 #include <string.h>

@@ -26,7 +26,7 @@ static const long long site_rows_max = 1000000000000000;
 p2p_text
 p2pi_tolerant_aggregator(const p2pi_description *values)
 {
-    const unsigned clipped = P2P_METHOD_ROBUST | P2P_METHOD_GAMES;
+    const unsigned clipped = P2P_METHOD_ROBUST | P2P_METHOD_VI;
     p2p_text spec = { "" };
 
     p2pi_text_append(spec.s, sizeof spec.s, "%s:f=%lld",

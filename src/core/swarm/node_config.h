@@ -11,19 +11,19 @@ p2p_status p2pi_config_take(p2p_node_config *out, const p2p_node_config *config)
 
 /** Copy config->table. Errors of p2pi_sized_read, after which `out` has zeros. */
 static inline p2p_status
-p2pi_table_config_read(const p2p_node_config *config, p2p_table_config *out)
+p2pi_table_config_read(const p2p_node_config *config, p2p_data_config *out)
 {
-    *out = (p2p_table_config){ .size = sizeof *out };
-    if (config->table == NULL)
+    *out = (p2p_data_config){ .size = sizeof *out };
+    if (config->data == NULL)
         return P2P_OK;
-    return p2pi_sized_read("p2p_table_config", config->table, sizeof out->size, out, sizeof *out);
+    return p2pi_sized_read("p2p_data_config", config->data, sizeof out->size, out, sizeof *out);
 }
 
 /** Returns a copy of config->table, which p2pi_config_take has tested. */
-static inline p2p_table_config
+static inline p2p_data_config
 p2pi_table_of(const p2p_node_config *config)
 {
-    p2p_table_config table;
+    p2p_data_config table;
 
     p2pi_table_config_read(config, &table);
     return table;

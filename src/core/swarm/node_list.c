@@ -53,7 +53,7 @@ member_at(const p2p_swarm *self, size_t rank)
     const p2pi_member *founder;
 
     if (self != NULL && p2pi_seats_serial(self, rank) > 0) {
-        const p2p_card *card = &self->cards[rank].card;
+        const p2p_peer *card = &self->cards[rank].card;
 
         return (member_texts){ .name = card->name,
                                .endpoint = card->endpoint,

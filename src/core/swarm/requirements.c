@@ -33,7 +33,7 @@ needs_its_layers(const p2p_compressor *compressor)
     const unsigned traits = p2p_compressor_constants_of(compressor)->traits;
 
     return (p2pi_compressor_traits(compressor) & P2PI_HAS_LAYERWISE) &&
-           (traits & (P2P_CONTRACTIVE | P2P_UNBIASED)) == P2P_CONTRACTIVE;
+           (traits & (P2P_COMPRESSOR_CONTRACTIVE | P2P_COMPRESSOR_UNBIASED)) == P2P_COMPRESSOR_CONTRACTIVE;
 }
 
 /* A compressor that cannot be built for USUAL_DIM is no error here, since the nodes test the real dimension. */
@@ -46,12 +46,13 @@ requirements_of_compressor(const p2p_spec *spec)
 
     if (!(spec->traits & P2P_SPEC_COMPRESSES))
         return 0;
-    if (p2p_compressor_new(&compressor, spec->s, &(p2p_shape){ USUAL_DIM, P2P_F64, 1 }) != P2P_OK)
+    if (p2p_compressor_new(&compressor, spec->s, &(p2p_vector_shape){ USUAL_DIM, P2P_F64, 1 }) != P2P_OK)
         return P2PI_ON_LOSSY | P2PI_ON_NO_MOMENTUM;
     c = p2p_compressor_constants_of(compressor);
-    if (c->traits & P2P_UNBIASED)
+    if (c->traits & P2P_COMPRESSOR_UNBIASED)
         requirements |= P2PI_ON_UNBIASED;
-    if ((c->traits & (P2P_ABSOLUTE | P2P_UNBIASED | P2P_CONTRACTIVE)) == P2P_ABSOLUTE)
+    if ((c->traits & (P2P_COMPRESSOR_ABSOLUTE | P2P_COMPRESSOR_UNBIASED | P2P_COMPRESSOR_CONTRACTIVE)) ==
+        P2P_COMPRESSOR_ABSOLUTE)
         requirements |= P2PI_ON_RANGE;
     if (needs_its_layers(compressor))
         requirements |= P2PI_ON_NO_MOMENTUM;

@@ -13,6 +13,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <p2popt/internal/swarm_details.h>
+#include <p2popt/unstable/invitation.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -209,7 +210,7 @@ prepare_signing(p2p_swarm *swarm, const p2p_identity *admitter)
 
 /* card NULL empties the seat. */
 static p2p_status
-sign(p2p_swarm *swarm, const p2p_identity *admitter, size_t seat, const p2p_card *card)
+sign(p2p_swarm *swarm, const p2p_identity *admitter, size_t seat, const p2p_peer *card)
 {
     uint8_t secret[P2PI_SIGNING_SECRET], key[P2PI_SIGNING_PUBLIC], signature[P2PI_SIGNATURE];
     char line[P2PI_SIGNED_CARD_TEXT], text[P2PI_CARD_TEXT] = "", bytes[SIGNED_MAX];
@@ -242,10 +243,10 @@ p2pi_seats_find(p2p_swarm *swarm, const p2p_identity *admitter, size_t *seat)
 }
 
 p2p_status
-p2pi_seats_check_unique(const p2p_swarm *swarm, const p2p_card *card)
+p2pi_seats_check_unique(const p2p_swarm *swarm, const p2p_peer *card)
 {
     for (size_t seat = 0; seat < (size_t)swarm->values.seats; seat++) {
-        p2p_card other;
+        p2p_peer other;
 
         p2pi_swarm_card(swarm, seat, &other);
         if (p2pi_seats_is_empty(swarm, seat))
@@ -263,7 +264,7 @@ p2pi_seats_check_unique(const p2p_swarm *swarm, const p2p_card *card)
 }
 
 p2p_status
-p2p_swarm_fill_seat(p2p_swarm *self, const p2p_identity *admitter, const p2p_card *card, size_t *seat)
+p2p_swarm_fill_seat(p2p_swarm *self, const p2p_identity *admitter, const p2p_peer *card, size_t *seat)
 {
     P2PI_NO_CANCEL;
     if (card == NULL || seat == NULL)
@@ -274,7 +275,7 @@ p2p_swarm_fill_seat(p2p_swarm *self, const p2p_identity *admitter, const p2p_car
 }
 
 p2p_status
-p2p_swarm_empty_seat(p2p_swarm *self, const p2p_identity *admitter, size_t seat)
+p2p_swarm_remove_member(p2p_swarm *self, const p2p_identity *admitter, size_t seat)
 {
     P2PI_NO_CANCEL;
 

@@ -20,7 +20,7 @@ enum { P2PI_SIGNED_CARD_TEXT = 160 + P2PI_CARD_TEXT };
 
 typedef struct p2pi_seat {
     uint32_t serial; /* 0: the seat has no signed peer record */
-    p2p_card card;   /* all "" if it empties the seat */
+    p2p_peer card;   /* all "" if it empties the seat */
     char line[P2PI_SIGNED_CARD_TEXT];
 } p2pi_seat;
 
@@ -34,7 +34,7 @@ size_t p2pi_seats_members(const p2p_swarm *swarm);
 /** Get the lowest empty seat. Errors: as p2p_swarm_fill_seat. */
 p2p_status p2pi_seats_find(p2p_swarm *swarm, const p2p_identity *admitter, size_t *seat);
 /** P2P_EINVAL if a member already uses the peer record's key, name or endpoint. */
-p2p_status p2pi_seats_check_unique(const p2p_swarm *swarm, const p2p_card *card);
+p2p_status p2pi_seats_check_unique(const p2p_swarm *swarm, const p2p_peer *card);
 
 /**
  * Merge the new peer records from untrusted text with one record per line, without saving them.

@@ -6,7 +6,7 @@
 
 /* With `bare`, the key of the first option may be omitted, so that file:PATH means file:path=PATH. */
 p2p_status
-p2pi_topology_parse(const char *family, const p2p_entry *entry, bool bare, p2pi_span options, void *param)
+p2pi_topology_parse(const char *family, const p2p_component_info *entry, bool bare, p2pi_span options, void *param)
 {
     char whole[2 * P2P_TEXT_MAX] = "";
     p2pi_span pieces = options, first, key;
@@ -26,7 +26,7 @@ p2pi_topology_parse(const char *family, const p2p_entry *entry, bool bare, p2pi_
 
 /* Writes the canonical spec. With `bare`, it omits the key of the first option. */
 void
-p2pi_topology_format(const p2p_entry *entry, bool bare, const void *param, char *text, size_t cap)
+p2pi_topology_format(const p2p_component_info *entry, bool bare, const void *param, char *text, size_t cap)
 {
     p2pi_spec_format(entry, param, text, cap);
     if (bare && !p2pi_option_is_usual(entry->options, param))

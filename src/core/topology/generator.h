@@ -30,7 +30,7 @@ typedef struct {
 
 /** A generator. `param` is the parsed parameter struct. */
 typedef struct {
-    p2p_entry entry;
+    p2p_component_info entry;
     unsigned traits, spec_traits; /* the second ones are those of a p2p_spec */
     /** Fill an empty list with the graph. Options that contradict the number of nodes are P2P_EINVAL. */
     p2p_status (*build)(const p2pi_graph_request *r, p2pi_edges *out);
@@ -44,19 +44,20 @@ typedef struct {
  * Options of a spec into the parameter struct. With `bare`, text without a known key is the value of the first
  * option: "file:a/b.edges" means "file:path=a/b.edges".
  */
-p2p_status p2pi_topology_parse(const char *family, const p2p_entry *entry, bool bare, p2pi_span options, void *param);
+p2p_status p2pi_topology_parse(const char *family, const p2p_component_info *entry, bool bare, p2pi_span options,
+                               void *param);
 
 /** Write the canonical text of parsed options. With `bare`, the first option has no key. */
-void p2pi_topology_format(const p2p_entry *entry, bool bare, const void *param, char *text, size_t cap);
+void p2pi_topology_format(const p2p_component_info *entry, bool bare, const void *param, char *text, size_t cap);
 
 /** As p2p_spec_parse. */
 p2p_status p2pi_topology_spec(const char *text, p2p_spec *out);
 p2p_status p2pi_mixing_spec(const char *text, p2p_spec *out);
 
 /** Entry i of topologies.def, or NULL past the last. */
-const p2p_entry *p2pi_topology_entry(size_t i);
+const p2p_component_info *p2pi_topology_entry(size_t i);
 
 /** Returns the i-th kind of mixing weights, or NULL past the last. */
-const p2p_entry *p2pi_mixing_entry(size_t i);
+const p2p_component_info *p2pi_mixing_entry(size_t i);
 
 #endif

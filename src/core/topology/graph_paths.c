@@ -42,7 +42,8 @@ map_list(mapping *self, p2pi_span list, char separator)
 static p2p_status
 map_spec(mapping *self, p2pi_span spec)
 {
-    const p2p_entry *(*entry)(size_t) = strcmp(self->family, "mixing") == 0 ? p2pi_mixing_entry : p2pi_topology_entry;
+    const p2p_component_info *(*entry)(size_t) =
+        strcmp(self->family, "mixing") == 0 ? p2pi_mixing_entry : p2pi_topology_entry;
     p2pi_span name, options, piece;
     size_t i;
 

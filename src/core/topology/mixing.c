@@ -15,7 +15,7 @@ typedef struct {
 } mixing_param;
 
 typedef struct {
-    p2p_entry entry;
+    p2p_component_info entry;
     /* Sets weights and diagonal. */
     p2p_status (*apply)(const mixing_param *param, p2p_topology *self);
 } mixing_rule;
@@ -202,7 +202,7 @@ static const mixing_rule rules[] = {
       from_file },
 };
 
-const p2p_entry *
+const p2p_component_info *
 p2pi_mixing_entry(size_t i)
 {
     return i < sizeof rules / sizeof *rules ? &rules[i].entry : NULL;

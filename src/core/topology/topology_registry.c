@@ -27,7 +27,7 @@ static const p2pi_generator *const generators[] = {
 /* Draws of a random graph before giving up on a connected one. */
 enum { DRAWS = 100 };
 
-const p2p_entry *
+const p2p_component_info *
 p2pi_topology_entry(size_t i)
 {
     return i < sizeof generators / sizeof *generators ? &generators[i]->entry : NULL;

@@ -46,7 +46,7 @@ static const p2p_option sim_options[] = {
 };
 
 static const struct {
-    p2p_entry entry;
+    p2p_component_info entry;
     unsigned traits;
 } table[] = {
     { { "tcp", "ZeroMQ over TCP, encrypted and authenticated by CURVE", "libzmq", NULL, 0 },
@@ -59,7 +59,7 @@ static const struct {
       P2P_SPEC_SIMULATED },
 };
 
-const p2p_entry *
+const p2p_component_info *
 p2pi_transport_entry(size_t i)
 {
     return i < sizeof table / sizeof *table ? &table[i].entry : NULL;

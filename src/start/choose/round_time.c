@@ -19,7 +19,7 @@ static const double operations_per_second = 1e9; /* of one core; an estimate */
 static double
 entry_bytes(const p2pi_situation *is, const char *spec)
 {
-    const p2p_shape shape = { (size_t)fmin(is->dim, SAMPLE_ENTRIES), is->entry < 8 ? P2P_F32 : P2P_F64, 1 };
+    const p2p_vector_shape shape = { (size_t)fmin(is->dim, SAMPLE_ENTRIES), is->entry < 8 ? P2P_F32 : P2P_F64, 1 };
     p2p_compressor *compressor;
     double bits = NAN;
 

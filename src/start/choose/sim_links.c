@@ -3,7 +3,7 @@
 #include "core/base/sized.h"
 
 #include <p2popt/internal/choice.h>
-#include <p2popt/method.h>
+#include <p2popt/unstable/method.h>
 #include <p2popt/unstable/spec_traits.h>
 #include <string.h>
 

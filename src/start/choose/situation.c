@@ -63,15 +63,16 @@ flags_of_problem(p2p_problem *problem)
     const unsigned flags = has & P2P_PROBLEM_PROX ? P2PI_IF_PROX : 0;
     const unsigned convex = P2PI_IF_CONVEX | (p2p_problem_dim(problem) <= HESSIAN_DIM_MAX ? P2PI_IF_HESSIAN : 0);
 
-    if (has & (P2P_PROBLEM_ZERO | P2P_PROBLEM_GAME))
+    if (has & (P2P_PROBLEM_CONSENSUS | P2P_PROBLEM_GAME))
         return flags | (has & P2P_PROBLEM_GAME ? P2PI_IF_GAME : P2PI_IF_AVERAGE);
     if (traits & P2PI_PROBLEM_PIECEWISE)
         return flags | convex;
     if (traits & P2PI_PROBLEM_SMOOTH)
         return flags | convex | P2PI_IF_SMOOTH;
-    if ((has | vtable_flags) & P2P_PROBLEM_NETWORK) /* includes neural networks whose step size cannot be estimated */
+    if ((has | vtable_flags) &
+        P2P_PROBLEM_NEURAL_NETWORK) /* includes neural networks whose step size cannot be estimated */
         return flags | P2PI_IF_NETWORK;
-    return has & (P2P_PROBLEM_NONCONVEX | P2P_PROBLEM_UPDATES) ? flags : flags | P2PI_IF_CONVEX;
+    return has & (P2P_PROBLEM_NONCONVEX | P2P_PROBLEM_PSEUDO_GRADIENT) ? flags : flags | P2PI_IF_CONVEX;
 }
 
 /* A known mu > 0 shows strong convexity, or strong monotonicity in a game. */
@@ -113,8 +114,8 @@ assume_problem(p2pi_situation *self, const p2p_swarm *swarm, const char *path)
 
     P2P_TRY(p2p_data_from_dense(&data, spec->traits & P2P_SPEC_VALUES ? 1 : 2, 1, zero_one, zero_one));
     data->whole->is_user_table = p2pi_origin_find(&origin, path) == P2P_OK && p2pi_origin_is_user_table(&origin);
-    if (p2p_problem_new(&problem, spec->s, data, P2P_F64, 0, 1, 0) == P2P_OK ||
-        p2p_problem_new(&problem, spec->row->name, data, P2P_F64, 0, 1, 0) == P2P_OK)
+    if (p2p_problem_new_builtin(&problem, spec->s, data, P2P_F64, 0, 1, 0) == P2P_OK ||
+        p2p_problem_new_builtin(&problem, spec->row->name, data, P2P_F64, 0, 1, 0) == P2P_OK)
         self->flags |= flags_of_problem(problem) & ~(unsigned)P2PI_IF_HESSIAN;
     self->facts |= p2pi_plan_facts(swarm, problem);
     p2p_problem_destroy(&problem);
@@ -135,8 +136,9 @@ add_problem_of_keys(p2pi_situation *self, const p2p_swarm *swarm)
     if (*path == '\0')
         self->flags |= P2PI_IF_USER_PROBLEM | P2PI_IF_NOISE;
     const bool is_readable = *path == '\0' || p2p_data_read(&data, path, NULL) == P2P_OK;
-    const bool is_open = is_readable && p2p_problem_new(&problem, spec->s, data, P2P_F64, 0, data != NULL ? 1 : nodes,
-                                                        (uint64_t)swarm->values.seed) == P2P_OK;
+    const bool is_open =
+        is_readable && p2p_problem_new_builtin(&problem, spec->s, data, P2P_F64, 0, data != NULL ? 1 : nodes,
+                                               (uint64_t)swarm->values.seed) == P2P_OK;
     if (is_open)
         add_problem(self, swarm, problem, swarm->values.shard.traits & P2P_SPEC_OWN_TABLES ? 1 : nodes);
     p2p_problem_destroy(&problem);
@@ -160,13 +162,15 @@ suits_hessians(const p2p_spec *spec, double dim)
 
     if (!(spec->traits & P2P_SPEC_COMPRESSES))
         return true;
-    if (p2p_compressor_new(&compressor, spec->s, &(p2p_shape){ (size_t)dim, P2P_F64, 1 }) != P2P_OK)
+    if (p2p_compressor_new(&compressor, spec->s, &(p2p_vector_shape){ (size_t)dim, P2P_F64, 1 }) != P2P_OK)
         return false;
     c = *p2p_compressor_constants_of(compressor);
     p2p_compressor_destroy(&compressor);
-    if (!(c.traits & (P2P_LOSSLESS | P2P_UNBIASED | P2P_CONTRACTIVE)) || (c.traits & (P2P_LINEAR | P2P_STATEFUL)))
+    if (!(c.traits & (P2P_COMPRESSOR_LOSSLESS | P2P_COMPRESSOR_UNBIASED | P2P_COMPRESSOR_CONTRACTIVE)) ||
+        (c.traits & (P2P_COMPRESSOR_LINEAR | P2P_COMPRESSOR_STATEFUL)))
         return false;
-    return !(c.traits & P2P_SPARSE) || (!(c.traits & P2P_RANDOM) && c.delta >= HESSIAN_DELTA_MIN);
+    return !(c.traits & P2P_COMPRESSOR_SPARSE) ||
+           (!(c.traits & P2P_COMPRESSOR_RANDOM) && c.delta >= HESSIAN_DELTA_MIN);
 }
 
 static bool

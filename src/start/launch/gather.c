@@ -43,7 +43,7 @@ write_mac(rank_record *r, const char *secret)
 }
 
 static p2p_status
-read_record(const rank_record *r, size_t rank, size_t nodes, const char *secret, p2p_card *card)
+read_record(const rank_record *r, size_t rank, size_t nodes, const char *secret, p2p_peer *card)
 {
     rank_record expected = *r;
 
@@ -94,7 +94,7 @@ broadcast_note(const p2pi_launch_group *group, const rank_record *first, char no
 
 /* Collect every rank's peer record in `cards`, and copy the text `note` from rank 0 to the others. */
 p2p_status
-p2pi_gather_cards(const p2pi_launch_group *group, const p2p_card *own, char note[P2PI_NOTE_SIZE], p2p_card *cards)
+p2pi_gather_cards(const p2pi_launch_group *group, const p2p_peer *own, char note[P2PI_NOTE_SIZE], p2p_peer *cards)
 {
     const size_t length = strlen(note);
     rank_record mine = { .note_length = { length & 255, (length >> 8) & 255 } }, *all;

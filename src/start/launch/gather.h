@@ -4,8 +4,8 @@
 
 #include "core/swarm/description.h"
 
-#include <p2popt/card.h>
 #include <p2popt/launch.h>
+#include <p2popt/swarm.h>
 
 /** Size of a note in bytes, including the NUL; enough for all settings of a configuration. */
 enum { P2PI_NOTE_SIZE = P2PI_KEYS_MAX * (P2P_TEXT_MAX + 32) };
@@ -19,9 +19,9 @@ typedef struct {
 /**
  * @param note  text that rank 0 sends to the other ranks. A non-empty note costs a second all-gather.
  * @param cards receives the peer record of each rank.
- * @return as p2p_swarm_gather.
+ * @return as p2p_swarm_bootstrap_allgather.
  */
-p2p_status p2pi_gather_cards(const p2pi_launch_group *group, const p2p_card *own, char note[P2PI_NOTE_SIZE],
-                             p2p_card *cards);
+p2p_status p2pi_gather_cards(const p2pi_launch_group *group, const p2p_peer *own, char note[P2PI_NOTE_SIZE],
+                             p2p_peer *cards);
 
 #endif

@@ -28,7 +28,7 @@ typedef struct {
     p2p_launch launch;
     p2pi_launch_group group;
     p2pi_meeting_address meeting; /* used if the group has no all-gather */
-    p2p_card own;
+    p2p_peer own;
     char note[P2PI_NOTE_SIZE]; /* one KEY=VALUE line for each setting that rank 0 has assigned */
 } start;
 
@@ -105,7 +105,7 @@ read_note(start *self)
 static p2p_status
 exchange_cards(start *self)
 {
-    p2p_card *cards = calloc(self->group.nodes, sizeof *cards);
+    p2p_peer *cards = calloc(self->group.nodes, sizeof *cards);
     p2p_status st;
 
     if (cards == NULL)
@@ -147,7 +147,7 @@ launch_rank(start *self, p2p_launch *results)
 }
 
 p2p_status
-p2p_swarm_gather(p2p_swarm *swarm, size_t rank, size_t nodes, p2p_gather_fn *gather, p2p_launch *launch)
+p2p_swarm_bootstrap_allgather(p2p_swarm *swarm, size_t rank, size_t nodes, p2p_gather_fn *gather, p2p_launch *launch)
 {
     start self = { .group = { .rank = rank, .nodes = nodes, .gather = gather, .user = NULL } };
 
@@ -182,7 +182,7 @@ run_with_meeting(start *self, const p2p_launcher *launcher, p2p_launch *results)
 }
 
 p2p_status
-p2p_swarm_launched(p2p_swarm *swarm, p2p_launch *launch)
+p2p_swarm_bootstrap(p2p_swarm *swarm, p2p_launch *launch)
 {
     P2PI_NO_CANCEL;
     p2p_launcher launcher = { .size = sizeof launcher };
@@ -210,7 +210,7 @@ p2p_swarm_copy_nodes(p2p_swarm *swarm, const p2p_swarm *from)
         return p2pi_fail_null(__func__);
     P2P_TRY(check_empty(swarm));
     for (size_t rank = 0; rank < from->count; rank++) {
-        p2p_card card;
+        p2p_peer card;
 
         p2pi_swarm_founder(from, rank, &card);
         P2P_TRY(p2pi_swarm_add_card(swarm, &card));

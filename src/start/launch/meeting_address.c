@@ -77,8 +77,8 @@ forward_warning(void *user, int level, size_t rank, const char *line)
 }
 
 p2p_status
-p2pi_meeting_address_cards(const p2pi_meeting_address *self, const p2p_card *own, char note[P2PI_NOTE_SIZE],
-                           p2p_card *cards)
+p2pi_meeting_address_cards(const p2pi_meeting_address *self, const p2p_peer *own, char note[P2PI_NOTE_SIZE],
+                           p2p_peer *cards)
 {
     char *received = NULL;
     p2pi_secret_meeting meeting = { .address = self->endpoint,

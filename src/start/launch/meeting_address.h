@@ -23,7 +23,7 @@ p2p_status p2pi_meeting_address_find(p2pi_meeting_address *self, const p2p_launc
                                      const p2p_launch *launch, double seconds);
 
 /** As p2pi_gather_cards. */
-p2p_status p2pi_meeting_address_cards(const p2pi_meeting_address *self, const p2p_card *own,
-                                      char note[P2PI_NOTE_SIZE], p2p_card *cards);
+p2p_status p2pi_meeting_address_cards(const p2pi_meeting_address *self, const p2p_peer *own,
+                                      char note[P2PI_NOTE_SIZE], p2p_peer *cards);
 
 #endif

@@ -10,7 +10,7 @@
 
 /** Set the first four members and those of the proposal, and zero the others. */
 typedef struct {
-    const p2p_meeting *meeting;
+    const p2p_invitation_config *meeting;
     const p2p_swarm *settings;
     const char *door; /* the address of the meeting */
     p2pi_journal *journal;

@@ -22,7 +22,7 @@ static p2p_status
 check_members(const p2pi_attendance *self)
 {
     const p2pi_meeting_proposal *p = &self->proposal;
-    p2p_card card;
+    p2p_peer card;
 
     if (p->swarm == NULL)
         return p2p_fail(P2P_EPROTO, "the inviter's proposal has no members");
@@ -40,7 +40,7 @@ check_members(const p2pi_attendance *self)
 static p2p_status
 light_beacon(p2pi_attendance *self)
 {
-    p2p_meeting *m = &self->meeting;
+    p2p_invitation_config *m = &self->meeting;
 
     if (self->edges.beacon != NULL || m->listen_fd <= 0)
         return P2P_OK;
@@ -165,7 +165,7 @@ p2pi_attendance_visit(p2pi_attendance *self, bool waits_for_inviter, p2p_swarm *
                                .edges = &self->edges,
                                .misses_inviter = self->misses_inviter,
                                .log = &self->last };
-    p2p_card *cards = NULL;
+    p2p_peer *cards = NULL;
     p2p_status st = watch_if_in_doubt(self);
 
     if (st == P2P_OK)

@@ -12,9 +12,9 @@
 
 /** Zero it, and set the first member. */
 typedef struct {
-    p2p_meeting meeting;
+    p2p_invitation_config meeting;
     p2pi_ticket ticket; /* set it before a visit */
-    p2p_card card;      /* set it before a visit */
+    p2p_peer card;      /* set it before a visit */
 
     p2pi_journal journal;
     p2pi_meeting_proposal proposal;

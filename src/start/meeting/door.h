@@ -8,7 +8,7 @@
 
 #include "start/meeting/meeting_message.h"
 
-#include <p2popt/meeting.h>
+#include <p2popt/unstable/invitation.h>
 
 typedef struct p2pi_door p2pi_door;
 
@@ -33,7 +33,7 @@ typedef struct {
  * @param tickets   maximum number of calls of p2pi_door_expect.
  * @return P2P_OK; P2P_EIO: the port or the relay fails; P2P_EINVAL; P2P_ENOMEM. Close the door also after an error.
  */
-p2p_status p2pi_door_open(p2pi_door **out, const p2p_meeting *meeting, const char *address, size_t guests,
+p2p_status p2pi_door_open(p2pi_door **out, const p2p_invitation_config *meeting, const char *address, size_t guests,
                           size_t tickets);
 /** Waits up to a second for the last replies to leave. */
 void p2pi_door_close(p2pi_door **self);

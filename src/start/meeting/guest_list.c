@@ -229,7 +229,7 @@ p2pi_guest_list_review(p2pi_guest_list *self, double now)
 
 /* Returns true if two sites have the same key, or would listen at the same endpoint. */
 static bool
-conflict(const p2p_card *a, const p2p_card *b)
+conflict(const p2p_peer *a, const p2p_peer *b)
 {
     return strcmp(a->public_key, b->public_key) == 0 ||
            (strcmp(a->endpoint, b->endpoint) == 0 && !p2pi_endpoint_is_outbound(a->endpoint));
@@ -240,10 +240,10 @@ conflict(const p2p_card *a, const p2p_card *b)
  * conflicting record is removed or changed instead.
  */
 static bool
-claim(p2pi_guest_list *self, size_t rank, const p2p_card *card)
+claim(p2pi_guest_list *self, size_t rank, const p2p_peer *card)
 {
     for (size_t seat = 0; seat < p2p_swarm_size(self->members); seat++) {
-        p2p_card member;
+        p2p_peer member;
 
         p2pi_swarm_card(self->members, seat, &member);
         if (conflict(&member, card))
@@ -273,7 +273,7 @@ has_name(const p2pi_guest_list *self, const char *name)
 
 /* Sites on one machine have the same default name. The rank is appended if it fits. */
 static void
-enter_card(p2pi_guest_list *self, size_t rank, p2p_card card)
+enter_card(p2pi_guest_list *self, size_t rank, p2p_peer card)
 {
     char longer[2 * sizeof card.name];
 
@@ -310,7 +310,7 @@ holds_place(const p2pi_guest_list *self, size_t rank, const p2pi_knock *knock)
 
 /* A guest that returns may have another address. */
 static p2pi_admission
-readmit(p2pi_guest_list *self, size_t rank, const p2p_card *card)
+readmit(p2pi_guest_list *self, size_t rank, const p2p_peer *card)
 {
     if (strcmp(self->cards[rank].endpoint, card->endpoint) == 0)
         return P2PI_ADMITTED;

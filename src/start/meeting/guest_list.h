@@ -11,7 +11,7 @@
 #include "start/meeting/door.h"
 
 #include <p2popt/internal/swarm_details.h>
-#include <p2popt/meeting.h>
+#include <p2popt/unstable/invitation.h>
 
 /** An invitation ends after it has replaced this number of tickets. */
 enum { P2PI_SPARE_TICKETS = 100 };
@@ -37,8 +37,8 @@ typedef struct {
 
 /** Set the first six members, and zero the others. */
 typedef struct {
-    const p2p_meeting *meeting; /* for its log and its lifetime */
-    p2p_card *cards;            /* one peer record per rank, zeroed if the rank has no guest */
+    const p2p_invitation_config *meeting; /* for its log and its lifetime */
+    p2p_peer *cards;                      /* one peer record per rank, zeroed if the rank has no guest */
     size_t nodes;
     const p2p_swarm *members; /* the running swarm that the single guest is joining; NULL for a new swarm */
     size_t seat;              /* of that guest */

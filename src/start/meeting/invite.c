@@ -14,7 +14,7 @@
 #include <string.h>
 
 typedef struct {
-    p2p_meeting meeting;
+    p2p_invitation_config meeting;
     p2pi_reception reception;
     p2pi_agenda agenda;
     p2pi_journal journal;
@@ -25,7 +25,7 @@ typedef struct {
 static p2p_status
 name_admitter(invitation *self)
 {
-    char key[sizeof((p2p_card *)0)->signing_key];
+    char key[sizeof((p2p_peer *)0)->signing_key];
 
     P2P_TRY(p2p_identity_signing_key(self->meeting.identity, key));
     return p2p_swarm_set_admitter(self->settings, key);
@@ -60,7 +60,7 @@ take_settings(invitation *self, const p2p_swarm *settings)
 static p2p_status
 open_journal(invitation *self)
 {
-    const p2p_meeting *m = &self->meeting;
+    const p2p_invitation_config *m = &self->meeting;
     char subject[sizeof self->journal.subject];
     p2p_status st;
 
@@ -80,10 +80,10 @@ open_journal(invitation *self)
 static p2p_status
 open_door(invitation *self)
 {
-    p2p_meeting *m = &self->meeting;
+    p2p_invitation_config *m = &self->meeting;
     p2pi_reception *r = &self->reception;
     char *address = r->ticket.address;
-    p2p_card *own = &r->cards[0];
+    p2p_peer *own = &r->cards[0];
 
     snprintf(address, sizeof r->ticket.address, "relay://%s", m->relay != NULL ? m->relay : "");
     if (m->relay != NULL && !p2pi_ticket_is_address(address))
@@ -99,7 +99,7 @@ open_door(invitation *self)
 static p2p_status
 take_place(invitation *self, size_t guests)
 {
-    const p2p_meeting *m = &self->meeting;
+    const p2p_invitation_config *m = &self->meeting;
     p2pi_reception *r = &self->reception;
     const char *address = r->ticket.address;
 
@@ -142,7 +142,7 @@ decide(invitation *self, p2p_swarm **out)
 }
 
 p2p_status
-p2p_swarm_invite(p2p_swarm **out, const p2p_swarm *settings, size_t guests, p2p_meeting *meeting)
+p2p_swarm_invite(p2p_swarm **out, const p2p_swarm *settings, size_t guests, p2p_invitation_config *meeting)
 {
     P2PI_NO_CANCEL;
     invitation self = { .reception = { .meeting = &self.meeting,

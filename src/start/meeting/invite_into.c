@@ -20,14 +20,14 @@
 enum { PORT_DISTANCE = 100, PORT_MAX = 65535 };
 
 typedef struct {
-    p2p_meeting meeting;
+    p2p_invitation_config meeting;
     p2p_swarm *swarm;
     char *settings;
     size_t seat;
     uint32_t columns; /* their digest */
     bool is_signed;
     uint64_t roster; /* version of the guest list when the peer record was signed */
-    p2p_card cards[2];
+    p2p_peer cards[2];
     p2pi_reception reception;
 } late_invitation;
 
@@ -47,7 +47,7 @@ publish_proposal(late_invitation *self, p2pi_guest_list *list, p2pi_step step)
  * so a duplicate name gets the seat as a suffix, or is dropped if that does not help.
  */
 static p2p_status
-sign_card(late_invitation *self, p2p_card card)
+sign_card(late_invitation *self, p2p_peer card)
 {
     char longer[2 * sizeof card.name];
 
@@ -98,9 +98,9 @@ move_port(char *endpoint, size_t cap)
 static p2p_status
 open_door(late_invitation *self)
 {
-    p2p_meeting *m = &self->meeting;
+    p2p_invitation_config *m = &self->meeting;
     p2pi_ticket *ticket = &self->reception.ticket;
-    p2p_card door;
+    p2p_peer door;
 
     p2pi_swarm_card(self->swarm, 0, &self->cards[0]);
     if (strcmp(self->cards[0].public_key, m->identity->public_key) != 0)
@@ -144,7 +144,7 @@ invite(late_invitation *self)
 }
 
 p2p_status
-p2p_swarm_invite_into(p2p_swarm *swarm, p2p_meeting *meeting)
+p2p_swarm_invite_into(p2p_swarm *swarm, p2p_invitation_config *meeting)
 {
     P2PI_NO_CANCEL;
     late_invitation self = { .swarm = swarm,

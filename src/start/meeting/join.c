@@ -100,7 +100,7 @@ join(p2pi_attendance *self, p2p_swarm **out)
 }
 
 p2p_status
-p2p_swarm_join(p2p_swarm **out, const char *ticket, p2p_meeting *meeting)
+p2p_swarm_join(p2p_swarm **out, const char *ticket, p2p_invitation_config *meeting)
 {
     P2PI_NO_CANCEL;
     p2pi_attendance self = { .misses_inviter = false };

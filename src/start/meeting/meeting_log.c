@@ -12,7 +12,7 @@
 enum { LONG_WAIT = 120 /* seconds */ };
 
 void
-p2pi_meeting_log(const p2p_meeting *meeting, int level, const char *format, ...)
+p2pi_meeting_log(const p2p_invitation_config *meeting, int level, const char *format, ...)
 {
     char line[1024] = "";
     va_list arguments;
@@ -27,7 +27,7 @@ p2pi_meeting_log(const p2p_meeting *meeting, int level, const char *format, ...)
 }
 
 void
-p2pi_meeting_log_swarm(const p2p_meeting *meeting, const p2p_swarm *swarm)
+p2pi_meeting_log_swarm(const p2p_invitation_config *meeting, const p2p_swarm *swarm)
 {
     for (size_t rank = 0; rank < p2p_swarm_size(swarm); rank++)
         if (p2p_swarm_endpoint(swarm, rank) != NULL)
@@ -38,7 +38,7 @@ p2pi_meeting_log_swarm(const p2p_meeting *meeting, const p2p_swarm *swarm)
 }
 
 void
-p2pi_meeting_remind(const p2p_meeting *meeting, double began, bool *has_reminded)
+p2pi_meeting_remind(const p2p_invitation_config *meeting, double began, bool *has_reminded)
 {
     if (!*has_reminded && (*has_reminded = p2pi_clock() - began > LONG_WAIT))
         p2pi_meeting_log(meeting, P2P_LOG_WARNING,
@@ -47,7 +47,7 @@ p2pi_meeting_remind(const p2p_meeting *meeting, double began, bool *has_reminded
 }
 
 p2p_status
-p2pi_meeting_wait(const p2p_meeting *meeting)
+p2pi_meeting_wait(const p2p_invitation_config *meeting)
 {
     return meeting->on_wait != NULL ? P2PI_CALLBACK(meeting->on_wait(meeting->user)) : P2P_OK;
 }

@@ -194,7 +194,7 @@ p2pi_offer_digest(p2pi_span offer, size_t nodes, uint8_t digest[P2PI_OFFER_DIGES
 }
 
 char *
-p2pi_cards_format(const p2p_card *cards, size_t count)
+p2pi_cards_format(const p2p_peer *cards, size_t count)
 {
     char *text = calloc(count + 1, P2PI_CARD_TEXT), *end = text;
 
@@ -207,7 +207,7 @@ p2pi_cards_format(const p2p_card *cards, size_t count)
 }
 
 p2p_status
-p2pi_cards_parse(p2p_card *cards, size_t count, p2pi_span text)
+p2pi_cards_parse(p2p_peer *cards, size_t count, p2pi_span text)
 {
     const char *at = text.at, *const end = text.at + text.len, *newline;
     size_t i = 0;

@@ -78,7 +78,7 @@ typedef struct {
     uint8_t offer[P2PI_OFFER_DIGEST];
     uint8_t proof[P2PI_SECRET_BYTES];
     p2pi_place_set reached; /* see edge_test.h */
-    p2p_card card;
+    p2p_peer card;
 } p2pi_knock;
 
 /**
@@ -138,8 +138,8 @@ p2p_status p2pi_reply_decode(p2pi_reply *out, const uint8_t *bytes, size_t len);
 void p2pi_offer_digest(p2pi_span offer, size_t nodes, uint8_t digest[P2PI_OFFER_DIGEST]);
 
 /** Returns the text of P2PI_REPLY_CARDS from malloc, or NULL. */
-char *p2pi_cards_format(const p2p_card *cards, size_t count);
+char *p2pi_cards_format(const p2p_peer *cards, size_t count);
 /** Fails with P2P_EPROTO unless the text contains `count` valid peer records, or with P2P_ENOMEM. */
-p2p_status p2pi_cards_parse(p2p_card *cards, size_t count, p2pi_span text);
+p2p_status p2pi_cards_parse(p2p_peer *cards, size_t count, p2pi_span text);
 
 #endif

@@ -194,7 +194,7 @@ check_received(const p2p_swarm *offer, const char *data, size_t nodes)
 }
 
 p2p_status
-p2pi_offer_open(p2p_swarm **out, const char *text, const char *data, const p2p_card *cards, size_t nodes)
+p2pi_offer_open(p2p_swarm **out, const char *text, const char *data, const p2p_peer *cards, size_t nodes)
 {
     p2p_status st = p2p_swarm_from_text(out, "the inviter's settings", text);
 

@@ -5,7 +5,7 @@
 #ifndef P2PI_OFFER_H
 #define P2PI_OFFER_H
 
-#include <p2popt/card.h>
+#include <p2popt/swarm.h>
 
 enum { P2PI_OFFER_NODES_MAX = 1000 };
 
@@ -26,6 +26,6 @@ p2p_status p2pi_offer_make(char **text, const p2p_swarm *swarm);
  * @return P2P_OK; P2P_EPROTO if the offer is not allowed; P2P_EINVAL or P2P_EPARSE if it is invalid or does not match
  *     the data.
  */
-p2p_status p2pi_offer_open(p2p_swarm **out, const char *text, const char *data, const p2p_card *cards, size_t nodes);
+p2p_status p2pi_offer_open(p2p_swarm **out, const char *text, const char *data, const p2p_peer *cards, size_t nodes);
 
 #endif

@@ -22,22 +22,23 @@
 enum { FIRST_PORT = 5600, PORTS = 100, ENDPOINT_SIZE = 300 };
 
 p2p_status
-p2pi_meeting_read(p2p_meeting *out, const p2p_meeting *given)
+p2pi_meeting_read(p2p_invitation_config *out, const p2p_invitation_config *given)
 {
-    p2p_status st = p2pi_sized_read("p2p_meeting", given, P2PI_SIZE_WITH(p2p_meeting, listen_fd), out, sizeof *out);
+    p2p_status st = p2pi_sized_read("p2p_invitation_config", given, P2PI_SIZE_WITH(p2p_invitation_config, listen_fd),
+                                    out, sizeof *out);
 
     out->listen_fd = 0;
     /* A later failure would use up the ticket. */
     P2P_TRY(st);
     P2P_TRY(p2pi_swarm_require_yaml("tickets"));
     if (out->identity == NULL)
-        return p2p_fail(P2P_EINVAL, "p2p_meeting: identity is NULL: expected the key pair of this site");
+        return p2p_fail(P2P_EINVAL, "p2p_invitation_config: identity is NULL: expected the key pair of this site");
     return sodium_init() >= 0 ? p2pi_zmq_check_identity(out->identity)
                               : p2p_fail(P2P_EIO, "libsodium cannot be initialised");
 }
 
 void
-p2pi_meeting_close_port(p2p_meeting *self)
+p2pi_meeting_close_port(p2p_invitation_config *self)
 {
     if (self->listen_fd > 0)
         close(self->listen_fd);
@@ -45,7 +46,7 @@ p2pi_meeting_close_port(p2p_meeting *self)
 }
 
 p2p_status
-p2pi_meeting_conclude(p2p_meeting *given, p2p_meeting *self, p2p_swarm **swarm, p2p_status status)
+p2pi_meeting_conclude(p2p_invitation_config *given, p2p_invitation_config *self, p2p_swarm **swarm, p2p_status status)
 {
     if (status != P2P_OK) {
         p2p_swarm_destroy(swarm);
@@ -78,7 +79,7 @@ complete(const char *host, char endpoint[ENDPOINT_SIZE])
  * the `earlier` endpoint, provided that it has the same host.
  */
 static p2p_status
-listen_as(p2p_meeting *m, const char *host, const char *earlier, char endpoint[ENDPOINT_SIZE])
+listen_as(p2p_invitation_config *m, const char *host, const char *earlier, char endpoint[ENDPOINT_SIZE])
 {
     const bool has_port = complete(host, endpoint);
 
@@ -101,7 +102,7 @@ listen_as(p2p_meeting *m, const char *host, const char *earlier, char endpoint[E
 
 /* The application can cancel the wait for a slow name server. */
 static p2p_status
-resolve(p2pi_resolver *resolver, const p2p_meeting *m, const char *address)
+resolve(p2pi_resolver *resolver, const p2p_invitation_config *m, const char *address)
 {
     static const double tick_seconds = 0.05;
     p2p_status st = P2P_OK;
@@ -141,7 +142,7 @@ find_inviter(const p2pi_host_endpoints *all)
  * if the inviter is local too.
  */
 static p2p_status
-guess_host(char host[P2PI_ADDRESS_TEXT], const p2p_meeting *m, const char *address)
+guess_host(char host[P2PI_ADDRESS_TEXT], const p2p_invitation_config *m, const char *address)
 {
     p2pi_resolver resolver = { 0 };
     p2pi_address inviter = { .host = "" };
@@ -169,7 +170,7 @@ guess_host(char host[P2PI_ADDRESS_TEXT], const p2p_meeting *m, const char *addre
  * is assumed to be unreachable, and opens no port.
  */
 static p2p_status
-find_endpoint(p2p_meeting *m, const char *address, const char *earlier, char endpoint[ENDPOINT_SIZE])
+find_endpoint(p2p_invitation_config *m, const char *address, const char *earlier, char endpoint[ENDPOINT_SIZE])
 {
     char host[P2PI_ADDRESS_TEXT];
     p2pi_dial dial;
@@ -194,7 +195,7 @@ find_endpoint(p2p_meeting *m, const char *address, const char *earlier, char end
 }
 
 p2p_status
-p2pi_own_card(p2p_card *out, p2p_meeting *meeting, const char *address, const char *earlier)
+p2pi_own_card(p2p_peer *out, p2p_invitation_config *meeting, const char *address, const char *earlier)
 {
     char endpoint[ENDPOINT_SIZE], machine[256] = "";
 
@@ -213,7 +214,7 @@ p2pi_own_card(p2p_card *out, p2p_meeting *meeting, const char *address, const ch
  * or none is free.
  */
 bool
-p2pi_own_card_move(p2p_card *card, p2p_meeting *m)
+p2pi_own_card_move(p2p_peer *card, p2p_invitation_config *m)
 {
     char endpoint[ENDPOINT_SIZE], *colon = strrchr(card->endpoint, ':');
     const unsigned port = m->listen_fd > 0 ? p2pi_listener_port(m->listen_fd) : 0;

@@ -21,7 +21,7 @@ enum { SEPARATOR = '\f', SEAT_MARK = '\v', TICK = 50 /* milliseconds */ };
 /* ---- the text */
 
 char *
-p2pi_proposal_format(const char *settings, const p2p_card *cards, size_t nodes)
+p2pi_proposal_format(const char *settings, const p2p_peer *cards, size_t nodes)
 {
     char *lines = p2pi_cards_format(cards, cards != NULL ? nodes : 0);
     const size_t size = lines != NULL ? strlen(lines) + strlen(settings) + 2 : 0;
@@ -46,7 +46,7 @@ p2pi_proposal_format_late(const char *settings, const p2p_swarm *swarm, size_t s
 
     for (size_t rank = 0; text != NULL && rank < swarm->count; rank++) {
         char line[P2PI_CARD_TEXT];
-        p2p_card founder;
+        p2p_peer founder;
 
         p2pi_swarm_founder(swarm, rank, &founder);
         p2pi_card_format(&founder, line);
@@ -81,7 +81,7 @@ static p2p_status
 open_swarm(const p2pi_meeting_proposal *self, p2p_swarm **out)
 {
     const char *separator = strchr(self->text, SEPARATOR);
-    p2p_card *cards = calloc(self->nodes + 1, sizeof *cards);
+    p2p_peer *cards = calloc(self->nodes + 1, sizeof *cards);
     p2p_status st;
 
     if (cards == NULL)

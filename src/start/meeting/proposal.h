@@ -15,7 +15,7 @@
 #define P2PI_PROPOSAL_H
 
 #include <p2popt/internal/swarm_details.h>
-#include <p2popt/meeting.h>
+#include <p2popt/unstable/invitation.h>
 
 #include <stdbool.h>
 
@@ -28,7 +28,7 @@ typedef enum {
 
 /** Set the first two members, and zero the others. */
 typedef struct {
-    const p2p_meeting *meeting;
+    const p2p_invitation_config *meeting;
     const char *data; /* this site's data file, or NULL */
 
     char *text; /* NULL: none yet */
@@ -42,7 +42,7 @@ typedef struct {
 } p2pi_meeting_proposal;
 
 /** Returns a text from malloc, or NULL. cards may be NULL. */
-char *p2pi_proposal_format(const char *settings, const p2p_card *cards, size_t nodes);
+char *p2pi_proposal_format(const char *settings, const p2p_peer *cards, size_t nodes);
 char *p2pi_proposal_format_late(const char *settings, const p2p_swarm *swarm, size_t seat, uint32_t columns);
 
 /** Take an untrusted text. Answers remain valid for the parts that are equal. Errors: as p2pi_offer_open. */

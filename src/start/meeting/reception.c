@@ -29,7 +29,7 @@ enum { DAY = 86400, LIFETIME_MAX = 365 * DAY };
 
 typedef struct {
     const p2pi_reception *config;
-    const p2p_meeting *meeting;
+    const p2p_invitation_config *meeting;
     p2pi_door *door;
     p2pi_guest_list list;
     uint64_t asked;  /* serial number of the guest last submitted to the application for approval */
@@ -318,7 +318,7 @@ next_to_approve(const reception *self)
 static void
 approve_guests(reception *self)
 {
-    const p2p_meeting *m = self->meeting;
+    const p2p_invitation_config *m = self->meeting;
 
     self->list.is_approving = false;
     for (size_t rank; (rank = next_to_approve(self)) != 0;) {
@@ -417,10 +417,11 @@ await_receipts(reception *self)
 }
 
 p2p_status
-p2pi_reception_check(p2p_meeting *m, size_t guests)
+p2pi_reception_check(p2p_invitation_config *m, size_t guests)
 {
     if (m->on_ticket == NULL)
-        return p2p_fail(P2P_EINVAL, "p2p_meeting: on_ticket is NULL: expected a function that passes tickets on");
+        return p2p_fail(P2P_EINVAL,
+                        "p2p_invitation_config: on_ticket is NULL: expected a function that passes tickets on");
     if (guests == 0 || guests >= P2PI_OFFER_NODES_MAX)
         return p2p_fail(P2P_EINVAL, "%zu guests: expected at least 1, and at most %d nodes in all", guests,
                         P2PI_OFFER_NODES_MAX);

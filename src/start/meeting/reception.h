@@ -8,13 +8,13 @@
 #include "start/meeting/guest_list.h"
 #include "start/meeting/journal.h"
 
-#include <p2popt/meeting.h>
+#include <p2popt/unstable/invitation.h>
 
 typedef struct {
-    const p2p_meeting *meeting; /* its identity is the key of the door, and listen_fd is the port */
-    p2pi_ticket ticket;         /* the parts that all tickets have in common */
-    bool shares_secret;         /* all guests have the secret of `ticket`, and state their ranks */
-    p2p_card *cards;            /* of all nodes. Those of the guests are zeroed, and are the result */
+    const p2p_invitation_config *meeting; /* its identity is the key of the door, and listen_fd is the port */
+    p2pi_ticket ticket;                   /* the parts that all tickets have in common */
+    bool shares_secret;                   /* all guests have the secret of `ticket`, and state their ranks */
+    p2p_peer *cards;                      /* of all nodes. Those of the guests are zeroed, and are the result */
     size_t nodes;
     const p2p_swarm *members; /* as in p2pi_guest_list */
     size_t seat;
@@ -26,7 +26,7 @@ typedef struct {
 } p2pi_reception;
 
 /** Check the arguments of an inviter, and set the default lifetime. P2P_EINVAL. */
-p2p_status p2pi_reception_check(p2p_meeting *meeting, size_t guests);
+p2p_status p2pi_reception_check(p2p_invitation_config *meeting, size_t guests);
 
 /** Returns true if this failure ends an invitation with a journal. Other failures only interrupt it. */
 bool p2pi_reception_is_over(p2p_status status);

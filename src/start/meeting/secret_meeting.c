@@ -63,7 +63,7 @@ take_note(void *user, const char *offer, size_t rank, size_t nodes, bool again)
 }
 
 static p2p_status
-receive_ranks(p2pi_secret_meeting *c, p2p_meeting *meeting, const p2pi_ticket *ticket, p2p_card *all)
+receive_ranks(p2pi_secret_meeting *c, p2p_invitation_config *meeting, const p2pi_ticket *ticket, p2p_peer *all)
 {
     p2pi_reception reception = { .meeting = meeting,
                                  .ticket = *ticket,
@@ -90,7 +90,7 @@ receive_ranks(p2pi_secret_meeting *c, p2p_meeting *meeting, const p2pi_ticket *t
 }
 
 static p2p_status
-visit_rank_0(p2pi_secret_meeting *c, const p2p_meeting *meeting, const p2pi_ticket *ticket, p2p_card *all)
+visit_rank_0(p2pi_secret_meeting *c, const p2p_invitation_config *meeting, const p2pi_ticket *ticket, p2p_peer *all)
 {
     const p2pi_visit visit = { .meeting = meeting,
                                .ticket = ticket,
@@ -100,7 +100,7 @@ visit_rank_0(p2pi_secret_meeting *c, const p2p_meeting *meeting, const p2pi_tick
                                .seconds = c->seconds,
                                .consider = take_note,
                                .user = c };
-    p2p_card *cards;
+    p2p_peer *cards;
     const p2p_status st = p2pi_visit_run(&visit, &cards);
 
     if (st == P2P_OK)
@@ -110,12 +110,14 @@ visit_rank_0(p2pi_secret_meeting *c, const p2p_meeting *meeting, const p2pi_tick
 }
 
 p2p_status
-p2pi_meet_with_secret(const p2pi_secret_meeting *config, p2p_card *all)
+p2pi_meet_with_secret(const p2pi_secret_meeting *config, p2p_peer *all)
 {
     P2PI_NO_CANCEL;
     p2pi_secret_meeting c = *config;
     p2p_identity door;
-    p2p_meeting meeting = { .identity = c.rank == 0 ? &door : c.identity, .on_log = c.on_log, .user = c.user };
+    p2p_invitation_config meeting = { .identity = c.rank == 0 ? &door : c.identity,
+                                      .on_log = c.on_log,
+                                      .user = c.user };
     p2pi_ticket ticket = { .expiry = 0 };
     p2p_status st;
 

@@ -4,7 +4,7 @@
 
 #include "start/meeting/edge_test.h"
 
-#include <p2popt/meeting.h>
+#include <p2popt/unstable/invitation.h>
 
 #include <stdbool.h>
 
@@ -16,9 +16,9 @@ typedef struct {
 } p2pi_visit_log;
 
 typedef struct {
-    const p2p_meeting *meeting; /* for its identity, its log and on_wait */
+    const p2p_invitation_config *meeting; /* for its identity, its log and on_wait */
     const p2pi_ticket *ticket;
-    p2p_card card;
+    p2p_peer card;
     size_t rank, nodes; /* with a secret that all guests share. 0: the inviter decides */
     double seconds; /* with such a secret: maximum duration. Else the wait for an inviter that may be away, or 0 */
     /** Does the guest agree? After P2P_ETIMEDOUT, it is called with again = true. */
@@ -37,6 +37,6 @@ typedef struct {
  *     found.
  * @return as p2p_swarm_join.
  */
-p2p_status p2pi_visit_run(const p2pi_visit *config, p2p_card **cards);
+p2p_status p2pi_visit_run(const p2pi_visit *config, p2p_peer **cards);
 
 #endif

@@ -195,7 +195,7 @@ describe_rows(p2p_data *self)
     const p2pi_rows *a = &self->rows;
     p2pi_class_list classes = { 0 };
     p2pi_column_profile labels = { 0 };
-    p2p_schema schema = { .features = a->cols, .label.spread = 1, .classes = classes.values };
+    p2p_schema schema = { .features = a->cols, .label.scale = 1, .classes = classes.values };
 
     p2pi_class_list_add(&classes, self->labels, a->rows);
     schema.class_count = classes.count;

@@ -60,7 +60,7 @@ prepare_conversion(conversion *self, p2pi_scan *scan, const p2p_column *column, 
 static p2p_status
 prepare_columns(p2pi_features *self, p2pi_scan *scan, const p2p_schema *schema)
 {
-    static const p2p_column plain = { .spread = 1 };
+    static const p2p_column plain = { .scale = 1 };
     uint32_t first = 0;
 
     for (size_t i = 0; i < self->count; i++) {
@@ -130,7 +130,7 @@ p2pi_features_of(const p2pi_features *self, const p2pi_record *row)
 
         self->indices[n] = c->first;
         if (c->column.level_count == 0)
-            self->values[n] = ((isnan(value) ? c->column.mean : value) - c->column.offset) / c->column.spread;
+            self->values[n] = ((isnan(value) ? c->column.mean : value) - c->column.offset) / c->column.scale;
         else if ((self->values[n] = !isnan(place_of(c, value))) != 0)
             self->indices[n] += (uint32_t)place_of(c, value);
         n += (value != 0) | c->keeps_zero;

@@ -25,7 +25,7 @@ typedef struct {
 } partition_param;
 
 typedef struct {
-    p2p_entry entry;
+    p2p_component_info entry;
     p2p_status (*partition)(const partition_param *param, const p2pi_deck *m, p2pi_partition *out);
     unsigned traits; /* of a p2p_spec */
 } rule_vt;
@@ -363,7 +363,7 @@ static const rule_vt rules[] = {
     { { "all", "each node has all rows", "", seed_option, sizeof(partition_param) }, all, 0 },
 };
 
-static const p2p_entry *
+static const p2p_component_info *
 rule_entry(size_t i)
 {
     return i < sizeof rules / sizeof *rules ? &rules[i].entry : NULL;
@@ -371,7 +371,7 @@ rule_entry(size_t i)
 
 /* column:site is short for column:name=site. */
 static p2p_status
-parse_column(const p2p_entry *entry, p2pi_span options, partition_param *param)
+parse_column(const p2p_component_info *entry, p2pi_span options, partition_param *param)
 {
     const bool bare = options.at[0] == '(' || options.at[strcspn(options.at, ",=")] != '=';
     char text[2 * P2P_TEXT_MAX] = "";

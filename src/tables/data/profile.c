@@ -95,17 +95,17 @@ describe_column(const p2pi_profile *self, size_t i, p2p_column *out)
     const p2pi_column_profile *c = &self->columns[i];
 
     *out = (p2p_column){
-        .name = c->name, .level_count = c->level_count, .levels = c->levels, .mean = c->mean, .offset = 0, .spread = 1
+        .name = c->name, .level_count = c->level_count, .levels = c->levels, .mean = c->mean, .offset = 0, .scale = 1
     };
     if (c->count == 0 && c->level_count == 0)
         return p2p_fail(P2P_EINVAL, "%s has only missing values: expected a value; skip=COLUMN leaves it out",
                         p2pi_profile_mention(self, i).s);
     if (i > 0 && c->count > 0 && self->scale != P2P_SCALE_NONE) {
         out->offset = self->scale == P2P_SCALE_STANDARD ? c->mean : c->low;
-        out->spread = self->scale == P2P_SCALE_STANDARD ? sqrt(c->squares / (double)self->rows) : c->high - c->low;
-        out->spread = out->spread == 0 ? 1 : out->spread;
+        out->scale = self->scale == P2P_SCALE_STANDARD ? sqrt(c->squares / (double)self->rows) : c->high - c->low;
+        out->scale = out->scale == 0 ? 1 : out->scale;
     }
-    if (!isfinite(out->mean) || !isfinite(out->spread))
+    if (!isfinite(out->mean) || !isfinite(out->scale))
         return p2p_fail(P2P_EINVAL, "%s: its values are too far apart: expected sums within the range of a double",
                         p2pi_profile_mention(self, i).s);
     return P2P_OK;
@@ -150,8 +150,8 @@ static p2pi_column_size
 size_of_numbers(const p2pi_profile *self, const p2pi_column_profile *c, const p2p_column *column)
 {
     const double rows = (double)self->rows;
-    const double mean = (c->mean - column->offset) / column->spread;
-    const double squares = c->squares / column->spread / column->spread + rows * mean * mean;
+    const double mean = (c->mean - column->offset) / column->scale;
+    const double squares = c->squares / column->scale / column->scale + rows * mean * mean;
     const bool is_indicator = fabs(squares - rows * mean) < 1e-9 * squares && mean < 1;
 
     return p2pi_column_size_of(squares, is_indicator ? squares : rows, rows);
@@ -161,8 +161,8 @@ size_of_numbers(const p2pi_profile *self, const p2pi_column_profile *c, const p2
 static p2pi_column_mean
 mean_of_numbers(const p2pi_profile *self, const p2pi_column_profile *c, const p2p_column *column, size_t feature)
 {
-    return (p2pi_column_mean){ feature, (c->mean - column->offset) / column->spread,
-                               c->squares / column->spread / column->spread / (double)self->rows };
+    return (p2pi_column_mean){ feature, (c->mean - column->offset) / column->scale,
+                               c->squares / column->scale / column->scale / (double)self->rows };
 }
 
 p2p_status

@@ -14,7 +14,7 @@ is_valid(const p2p_column *c, const p2p_column *first)
         return false;
     if (c->level_count > 0)
         return c->levels != NULL;
-    return !isinf(c->mean) && isfinite(c->offset) && isfinite(c->spread) && c->spread > 0;
+    return !isinf(c->mean) && isfinite(c->offset) && isfinite(c->scale) && c->scale > 0;
 }
 
 p2p_status

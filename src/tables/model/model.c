@@ -14,7 +14,7 @@
 #include <math.h>
 #include <p2popt/internal/data_details.h>
 #include <p2popt/internal/statistics.h>
-#include <p2popt/oracle.h>
+#include <p2popt/unstable/oracle.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>

@@ -64,7 +64,7 @@ take_columns(p2p_model *self)
     for (size_t c = 0; c < self->schema.column_count; c++) {
         const json_t *column = json_array_get(list, c), *mean = json_object_get(column, "mean");
 
-        columns[c] = (p2p_column){ .name = text_of(column, "name"), .spread = 1 };
+        columns[c] = (p2p_column){ .name = text_of(column, "name"), .scale = 1 };
         columns[c].mean = json_is_null(mean) ? NAN : json_number_value(mean);
         P2P_TRY(take_texts(self, column, "levels", &columns[c].levels, &columns[c].level_count));
         if (columns[c].level_count == 0 && !json_is_number(mean) && !json_is_null(mean))
@@ -81,7 +81,7 @@ take_classes(p2p_model *self)
     double *labels = p2pi_arena_array(self->arena, json_array_size(list), sizeof *labels);
     p2p_column *label = &self->schema.label;
 
-    *label = (p2p_column){ .name = text_of(self->document, "label"), .spread = 1 };
+    *label = (p2p_column){ .name = text_of(self->document, "label"), .scale = 1 };
     self->schema.class_count = self->predictor.classes = json_array_size(list);
     if ((self->schema.classes = labels) == NULL)
         return P2P_ENOMEM;

@@ -30,7 +30,7 @@ column_json(const p2p_column *column)
 
     if (column->level_count == 0)
         return json_pack("{s:o, s:o, s:o, s:o}", "name", json_text(column->name), "mean", json_number(column->mean),
-                         "offset", json_number(column->offset), "spread", json_number(column->spread));
+                         "offset", json_number(column->offset), "spread", json_number(column->scale));
     levels = json_array();
     for (size_t i = 0; i < column->level_count; i++)
         json_array_append_new(levels, json_text(column->levels[i]));

@@ -90,7 +90,7 @@ measure_classes(const scored_rows *self, p2p_prediction *q)
     for (size_t j = 0; j < self->scores.rows; j++)
         if (!isnan(self->labels[j])) {
             q->labelled++;
-            q->foreign += true_class(self, j) == self->classes;
+            q->unknown_labels += true_class(self, j) == self->classes;
             right += true_class(self, j) == q->classes[j];
         }
     q->accuracy = q->labelled > 0 ? (double)right / (double)q->labelled : NAN;

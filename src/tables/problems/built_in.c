@@ -25,7 +25,7 @@ static const p2pi_problem_vt *const members[] = {
 
 enum { MEMBERS = sizeof members / sizeof members[0] };
 
-const p2p_entry *
+const p2p_component_info *
 p2pi_problem_entry(size_t i)
 {
     return i < MEMBERS ? &members[i]->entry : NULL;
@@ -67,7 +67,7 @@ p2pi_problem_spec(const char *text, p2p_spec *out)
     P2P_TRY(p2pi_problem_option(out, "loss", &loss));
     out->traits = members[i]->traits & P2PI_PROBLEM_VALUES ? P2P_SPEC_VALUES : 0;
     out->traits |= members[i]->traits & P2PI_PROBLEM_INDICES ? P2P_SPEC_INDICES : 0;
-    out->traits |= members[i]->flags & P2P_PROBLEM_ZERO ? P2P_SPEC_AVERAGES : 0;
+    out->traits |= members[i]->flags & P2P_PROBLEM_CONSENSUS ? P2P_SPEC_AVERAGES : 0;
     out->traits |= intercept == 0 ? P2P_SPEC_NO_INTERCEPT : 0;
     out->traits |= members[i]->accuracy != NULL && loss == CLASS_LOSS ? SPEC_CLASSES : 0;
     return P2P_OK;
@@ -244,8 +244,8 @@ check_data_options(const p2p_problem *self)
 }
 
 p2p_status
-p2p_problem_new(p2p_problem **out, const char *spec, const p2p_data *data, p2p_dtype type, size_t node, size_t nodes,
-                uint64_t seed)
+p2p_problem_new_builtin(p2p_problem **out, const char *spec, const p2p_data *data, p2p_dtype type, size_t node,
+                        size_t nodes, uint64_t seed)
 {
     p2p_problem *self;
     p2p_status st;

@@ -20,7 +20,7 @@ p2pi_problem_row(const p2p_spec *spec)
 }
 
 /** Index function of the family. */
-const p2p_entry *p2pi_problem_entry(size_t i);
+const p2p_component_info *p2pi_problem_entry(size_t i);
 
 /** Get an integer, Boolean or choice option of a parsed spec. *value is unchanged if it has none. P2P_ENOMEM. */
 p2p_status p2pi_problem_option(const p2p_spec *spec, const char *key, int64_t *value);
@@ -28,7 +28,7 @@ p2p_status p2pi_problem_option(const p2p_spec *spec, const char *key, int64_t *v
 /** Returns true if the loss of this spec takes its labels as classes, and false for numbers or an invalid spec. */
 bool p2pi_problem_has_classes(const char *spec);
 
-/* p2p_problem_new finds these two options by their names. It replaces auto before `open`, and applies the weights. */
+/* p2p_problem_new_builtin finds these two options by their names. It replaces auto before `open`, and applies the weights. */
 enum { P2PI_WEIGHTS_AUTO, P2PI_WEIGHTS_NODES, P2PI_WEIGHTS_SAMPLES };
 #define P2PI_WEIGHTS_OPTION(type, field)                                                                             \
     {                                                                                                                \

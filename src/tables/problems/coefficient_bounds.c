@@ -27,8 +27,8 @@ convert_limits(const p2p_problem *self, p2pi_limits limits, double *lower, doubl
         const p2p_column *column = &schema->columns[i];
 
         for (size_t k = feature; column->level_count == 0 && k < coefficients; k += self->data->rows.cols) {
-            lower[k] *= column->spread;
-            upper[k] *= column->spread;
+            lower[k] *= column->scale;
+            upper[k] *= column->scale;
         }
         feature += column->level_count > 0 ? column->level_count : 1;
     }

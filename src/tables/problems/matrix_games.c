@@ -256,7 +256,7 @@ matrix_game_open(p2p_problem *self)
 
     P2P_TRY(self->data != NULL ? read_payoffs(self) : draw_payoffs(self));
     self->flags |= P2P_PROBLEM_GAME;
-    P2P_TRY(p2pi_problem_layer(self, "rows", s->rows, 1, P2P_LAYER_MAX));
+    P2P_TRY(p2pi_problem_layer(self, "rows", s->rows, 1, P2P_LAYER_MAXIMISE));
     P2P_TRY(p2pi_problem_layer(self, "columns", s->own.cols, 1, 0));
     if (self->data != NULL)
         P2P_TRY(name_entries(self, s->own.cols));

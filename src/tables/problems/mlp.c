@@ -190,7 +190,7 @@ mlp_open(p2p_problem *self)
     mlp *s = self->state;
 
     if (s->param.squares) /* the loss scales with the labels, so no method may guess a step size */
-        self->flags &= ~(unsigned)P2P_PROBLEM_NETWORK;
+        self->flags &= ~(unsigned)P2P_PROBLEM_NEURAL_NETWORK;
     s->net.rows = &self->data->rows;
     s->net.tanh = s->param.tanh != 0;
     s->net.numbers = self->data->labels;
@@ -236,7 +236,7 @@ const p2pi_problem_vt p2pi_problem_mlp = {
                .options = mlp_options,
                .param_size = sizeof(mlp_param) },
     .traits = P2PI_PROBLEM_DATA,
-    .flags = P2P_PROBLEM_NONCONVEX | P2P_PROBLEM_NETWORK,
+    .flags = P2P_PROBLEM_NONCONVEX | P2P_PROBLEM_NEURAL_NETWORK,
     .state_size = sizeof(mlp),
     .open = mlp_open,
     .describe = mlp_describe,

@@ -70,7 +70,7 @@ unscale_layer(p2p_array *arrays, size_t feature, const p2p_column *column)
     double *w = arrays[0].data, *b = arrays[1].data;
 
     for (size_t k = 0; k < arrays[0].rows; k++, w += arrays[0].cols) {
-        w[feature] /= column->spread;
+        w[feature] /= column->scale;
         b[k] -= column->offset * w[feature];
     }
 }
@@ -80,8 +80,8 @@ unscale_range(p2p_array *arrays, size_t feature, const p2p_column *column)
 {
     double *low = arrays[P2PI_RVFL_LOW].data, *high = arrays[P2PI_RVFL_HIGH].data;
 
-    low[feature] = column->offset + column->spread * low[feature];
-    high[feature] = column->offset + column->spread * high[feature];
+    low[feature] = column->offset + column->scale * low[feature];
+    high[feature] = column->offset + column->scale * high[feature];
 }
 
 void

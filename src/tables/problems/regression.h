@@ -20,7 +20,7 @@ typedef struct p2pi_regression {
     struct p2pi_references *references; /* set by p2pi_problem_regression; NULL: there are none */
 } p2pi_regression;
 
-/* p2p_problem_new replaces auto before `open`. */
+/* p2p_problem_new_builtin replaces auto before `open`. */
 #define P2PI_PENALTY_OPTION(type, field)                                                                             \
     {                                                                                                                \
         "lambda|lam", P2P_OPT_REAL, "auto", "0", NULL,                                                               \

@@ -168,7 +168,7 @@ make_layers(p2p_problem *self, size_t m, size_t k, const char *u, const char *v)
     if (__builtin_mul_overflow(m, k, &entries))
         return p2p_fail(P2P_EINVAL, "a matrix of %zu x %zu entries does not fit into memory", m, k);
     P2P_TRY(p2pi_problem_layer(self, u, m, 1, 0));
-    P2P_TRY(p2pi_problem_layer(self, v, k, 1, P2P_LAYER_MAX));
+    P2P_TRY(p2pi_problem_layer(self, v, k, 1, P2P_LAYER_MAXIMISE));
     s->jacobian_x = p2pi_arena_array(self->arena, self->dim, sizeof *s->jacobian_x);
     return s->jacobian_x != NULL ? P2P_OK : P2P_ENOMEM;
 }

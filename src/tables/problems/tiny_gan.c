@@ -170,7 +170,7 @@ gan_open(p2p_problem *self)
     if (__builtin_mul_overflow(self->samples, s->p, &entries))
         return p2p_fail(P2P_EINVAL, "%zu samples of %zu entries do not fit into memory", self->samples, s->p);
     P2P_TRY(p2pi_problem_layer(self, "theta", s->p, 1, 0));
-    P2P_TRY(p2pi_problem_layer(self, "psi", s->p, 1, P2P_LAYER_MAX));
+    P2P_TRY(p2pi_problem_layer(self, "psi", s->p, 1, P2P_LAYER_MAXIMISE));
     P2P_TRY(draw_samples(self, REAL_ROUND, &s->a));
     P2P_TRY(draw_samples(self, NOISE_ROUND, &s->z));
     if ((mean = p2pi_arena_array(self->arena, s->p, sizeof *mean)) == NULL)

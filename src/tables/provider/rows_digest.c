@@ -31,7 +31,7 @@ add_text(crypto_generichash_state *hash, const char *text)
 static void
 add_column(crypto_generichash_state *hash, const p2p_column *column)
 {
-    const double scaling[] = { column->offset, column->spread };
+    const double scaling[] = { column->offset, column->scale };
 
     add_text(hash, column->name);
     add_bytes(hash, scaling, sizeof scaling);

@@ -41,7 +41,7 @@ p2pi_site_policy_withhold_cause(const p2pi_tables *self, const p2p_node_config *
     const bool is_own = config->swarm->values.shard.traits & P2P_SPEC_OWN_TABLES;
     const bool needs_consent = is_own || self->site.guards_shared_file;
 
-    if (self->provider->setup.excuse != NULL && needs_consent && !p2pi_table_of(config).allow_unmasked)
+    if (self->provider->setup.excuse != NULL && needs_consent && !p2pi_table_of(config).allow_disclosure)
         p2pi_site_policy_excuse(self, P2PI_CAUSE_CONSENT, "");
 }
 
@@ -68,7 +68,7 @@ _Static_assert(P2PI_REQUESTER == P2PI_NOBODY, "the outbox and the sent log name 
 static p2p_status
 open_sent_log(p2pi_tables *self, const p2p_node_config *config, const p2pi_site *site)
 {
-    P2P_TRY(p2pi_disclosure_open_log(&self->site.sent, site, p2pi_table_of(config).sent_log));
+    P2P_TRY(p2pi_disclosure_open_log(&self->site.sent, site, p2pi_table_of(config).audit_log));
     p2pi_outbox_record(self->provider->setup.outbox, p2pi_sent_log_note, self->site.sent);
     return P2P_OK;
 }
@@ -101,7 +101,7 @@ p2pi_site_policy_begin(p2pi_provider *provider, const p2p_node_config *config)
     }
     if (consent.why[0] != '\0' && (self->site.agreed = p2pi_arena_text(self->node->arena, consent.why)) == NULL)
         return P2P_ENOMEM;
-    return p2pi_table_of(config).sent_log != NULL ? open_sent_log(self, config, &site) : P2P_OK;
+    return p2pi_table_of(config).audit_log != NULL ? open_sent_log(self, config, &site) : P2P_OK;
 }
 
 void

@@ -19,7 +19,7 @@
 #include "core/problem/problems.h"
 
 #include <math.h>
-#include <p2popt/oracle.h>
+#include <p2popt/unstable/oracle.h>
 #include <stdlib.h>
 #include <string.h>
 

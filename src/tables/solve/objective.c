@@ -68,9 +68,10 @@ open_problems(p2p_objective *self, const char *spec, const p2p_data *data, const
         P2P_TRY(p2p_data_validation(data, rule, self->nodes, &self->held_out));
     }
     for (size_t rank = 0; rank < self->nodes; rank++)
-        P2P_TRY(p2p_problem_new(&self->problems[rank], spec, self->shards[rank], P2P_F64, rank, self->nodes, seed));
+        P2P_TRY(p2p_problem_new_builtin(&self->problems[rank], spec, self->shards[rank], P2P_F64, rank, self->nodes,
+                                        seed));
     if (self->held_out != NULL)
-        P2P_TRY(p2p_problem_new(&self->validation, spec, self->held_out, P2P_F64, 0, 1, seed));
+        P2P_TRY(p2p_problem_new_builtin(&self->validation, spec, self->held_out, P2P_F64, 0, 1, seed));
     return P2P_OK;
 }
 
@@ -174,7 +175,7 @@ must_descend(const p2p_problem *problem, const p2p_swarm *swarm)
     if ((p2p_swarm_spec(swarm, "aggregator")->traits & P2P_SPEC_ROBUST) ||
         strcmp(p2p_swarm_get(swarm, "tolerance"), "0") == 0)
         return false;
-    return !(problem->flags & (P2P_PROBLEM_GAME | P2P_PROBLEM_ZERO));
+    return !(problem->flags & (P2P_PROBLEM_GAME | P2P_PROBLEM_CONSENSUS));
 }
 
 p2p_status

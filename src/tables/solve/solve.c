@@ -11,7 +11,7 @@
 #include <math.h>
 #include <p2popt/internal/objective_details.h>
 #include <p2popt/internal/statistics.h>
-#include <p2popt/oracle.h>
+#include <p2popt/unstable/oracle.h>
 
 static p2p_status
 run_solver(p2p_objective *self, p2pi_solver_progress *progress, double *x)

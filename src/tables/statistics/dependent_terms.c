@@ -10,7 +10,7 @@
 
 #include <float.h>
 #include <math.h>
-#include <p2popt/oracle.h>
+#include <p2popt/unstable/oracle.h>
 #include <stdlib.h>
 #include <string.h>
 

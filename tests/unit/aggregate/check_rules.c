@@ -322,9 +322,11 @@ answer_size(const void *param, const p2p_aggregator_input *in, p2p_vec z)
 START_TEST(a_vtable_from_a_newer_application_is_accepted)
 {
     static struct {
-        p2p_aggregator_vt table;
+        p2p_aggregator_definition table;
         size_t future;
-    } newer = { { .entry = { .name = "newer", .help = "" }, .least = 1, .breakdown = "0", .apply = answer_size }, 0 };
+    } newer = {
+        { .entry = { .name = "newer", .help = "" }, .extra_vectors = 1, .breakdown = "0", .apply = answer_size }, 0
+    };
     double entry = 0;
     const p2p_vec z = { &entry, 1, P2P_F64 };
     const p2p_view x = p2p_view_of(z);
@@ -353,11 +355,11 @@ refuse_negative(const void *param, const p2p_aggregator_input *in, p2p_vec z)
 
 START_TEST(a_custom_aggregator_fails_by_returning_a_non_finite_result)
 {
-    static const p2p_aggregator_vt table = { .size = sizeof table,
-                                             .entry = { .name = "choosy", .help = "" },
-                                             .least = 1,
-                                             .breakdown = "0",
-                                             .apply = refuse_negative };
+    static const p2p_aggregator_definition table = { .size = sizeof table,
+                                                     .entry = { .name = "choosy", .help = "" },
+                                                     .extra_vectors = 1,
+                                                     .breakdown = "0",
+                                                     .apply = refuse_negative };
     double entry = -1, result = 7;
     const p2p_view x = { &entry, 1, P2P_F64 };
     const p2p_vec z = { &result, 1, P2P_F64 };

@@ -165,7 +165,7 @@ silent_last(const void *param, const p2p_aggregator_input *in, p2p_vec z)
 
 START_TEST(a_custom_aggregator_has_unknown_shares)
 {
-    static const p2p_aggregator_vt tables[] = {
+    static const p2p_aggregator_definition tables[] = {
         { sizeof *tables, { .name = "silent-last", .help = "" }, .breakdown = "0", .apply = silent_last },
     };
     cloud c = cloud_new(3, 1, P2P_F64, 1);

@@ -47,19 +47,19 @@ fill(application *p, size_t rank)
 {
     *p = (application){ .config = { .size = sizeof p->config, .swarm = swarm, .rank = rank, .user = p },
                         .event.size = sizeof p->event };
-    p->own = (p2p_own_loop){ .size = sizeof p->own,
-                             .x = { p->x, DIM, P2P_F64 },
-                             .g = { p->g, DIM, P2P_F64 },
-                             .layers = layers,
-                             .layer_count = LAYERS,
-                             .smoothness = 2,
-                             .convexity = 1 };
-    p->table = (p2p_problem_vt){ .size = sizeof p->table,
-                                 .layers = layers,
-                                 .layer_count = LAYERS,
-                                 .grad = gradient,
-                                 .smoothness = 2,
-                                 .convexity = 1 };
+    p->own = (p2p_loop_config){ .size = sizeof p->own,
+                                .x = { p->x, DIM, P2P_F64 },
+                                .g = { p->g, DIM, P2P_F64 },
+                                .layers = layers,
+                                .layer_count = LAYERS,
+                                .smoothness = 2,
+                                .strong_convexity = 1 };
+    p->table = (p2p_problem_definition){ .size = sizeof p->table,
+                                         .layers = layers,
+                                         .layer_count = LAYERS,
+                                         .gradient = gradient,
+                                         .smoothness = 2,
+                                         .strong_convexity = 1 };
 }
 
 void
@@ -94,13 +94,13 @@ p2p_status
 problem_of(void *user, size_t rank, p2p_problem **out)
 {
     (void)user;
-    return p2p_problem_callback(out, &apps[rank].table, &apps[rank], P2P_F64);
+    return p2p_problem_new_custom(out, &apps[rank].table, &apps[rank], P2P_F64);
 }
 
 p2p_status
 open_own(application *self)
 {
-    self->config.own = &self->own;
+    self->config.loop = &self->own;
     return p2p_node_new(&self->node, &self->config);
 }
 
@@ -130,7 +130,7 @@ report_layers(application *self)
         self->x[i] = self->g[i] = NAN;
     for (size_t i = LAYERS; i-- > 0;) {
         memcpy(self->g + i * WIDTH, g + i * WIDTH, WIDTH * sizeof *g);
-        ck_ok(p2p_node_layer(self->node, i));
+        ck_ok(p2p_node_submit_layer(self->node, i));
     }
 }
 

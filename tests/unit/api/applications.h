@@ -16,8 +16,8 @@ enum { NODES = 3, LAYERS = 3, WIDTH = 8, DIM = LAYERS * WIDTH };
 
 typedef struct {
     p2p_node_config config; /* its user is this struct */
-    p2p_own_loop own;
-    p2p_problem_vt table;
+    p2p_loop_config own;
+    p2p_problem_definition table;
     p2p_node *node;
     p2p_event event;
     double x[DIM], g[DIM];
@@ -40,7 +40,7 @@ void open_all(p2p_status (*open)(application *));
 /** For p2p_swarm_run. */
 p2p_status problem_of(void *user, size_t rank, p2p_problem **out);
 
-/** Gradient of a quadratic, for p2p_problem_vt. */
+/** Gradient of a quadratic, for p2p_problem_definition. */
 p2p_status gradient(void *self, p2p_view x, const size_t *idx, size_t count, p2p_vec g);
 /** Set g to this gradient at x. */
 void compute(application *self);

@@ -105,14 +105,16 @@ problem_of_many_layers(void *user, size_t rank, p2p_problem **out)
 {
     enum { MANY = 256 };
     p2p_layer layers[MANY];
-    const p2p_problem_vt table = {
-        .size = sizeof table, .layers = layers, .layer_count = MANY, .grad = gradient, .smoothness = 2 + MANY / DIM
-    };
+    const p2p_problem_definition table = { .size = sizeof table,
+                                           .layers = layers,
+                                           .layer_count = MANY,
+                                           .gradient = gradient,
+                                           .smoothness = 2 + MANY / DIM };
 
     (void)user;
     for (size_t i = 0; i < MANY; i++)
         layers[i] = (p2p_layer){ .name = "w", .rows = 1, .cols = 1, .offset = i, .flags = 0 };
-    return p2p_problem_callback(out, &table, &apps[rank], P2P_F64);
+    return p2p_problem_new_custom(out, &table, &apps[rank], P2P_F64);
 }
 
 static void
@@ -224,7 +226,7 @@ START_TEST(a_custom_optimiser_updates_x_in_place)
 {
     DESCRIBE("method", "cold:step=1", "rounds", "300");
     for (size_t i = 0; i < NODES; i++)
-        apps[i].own.size = offsetof(p2p_own_loop, g);
+        apps[i].own.size = offsetof(p2p_loop_config, g);
     open_all(open_own);
     train_all(descend);
     for (size_t i = 0; i < NODES; i++)
@@ -240,11 +242,11 @@ descend_by_layers(application *self)
 {
     descend(self);
     for (size_t i = LAYERS - 1; i > 0; i--) {
-        ck_ok(p2p_node_layer(self->node, i));
+        ck_ok(p2p_node_submit_layer(self->node, i));
         memset(self->x + i * WIDTH, 0xff, WIDTH * sizeof *self->x);
     }
     if (self->event.round % 2 == 1)
-        ck_ok(p2p_node_layer(self->node, 0));
+        ck_ok(p2p_node_submit_layer(self->node, 0));
 }
 
 static p2p_status
@@ -353,15 +355,16 @@ try_next(application *self)
     if (self->event.kind != P2P_EVENT_GRADIENT)
         return;
     ck_assert_mem_eq(self->event.x.data, self->x, sizeof self->x);
-    ck_assert(self->event.draw == self->event.round || self->event.round == 0); /* the noise test draws twice */
-    if (self->event.round > 0) { /* until the test for noise has ended, this could be a minibatch to skip */
+    ck_assert(self->event.batch_index == self->event.round ||
+              self->event.round == 0); /* the noise test draws twice */
+    if (self->event.round > 0) {       /* until the test for noise has ended, this could be a minibatch to skip */
         compute(self);
         self->g[WIDTH + 2] = INFINITY;
         ck_fails(p2p_node_next(self->node, 1, NULL), P2P_EDIVERGED, "layer b, entry 2");
     }
     compute(self);
-    ck_ok(p2p_node_layer(self->node, 1));
-    ck_fails(p2p_node_layer(self->node, 1), P2P_EINVAL, "report it once");
+    ck_ok(p2p_node_submit_layer(self->node, 1));
+    ck_fails(p2p_node_submit_layer(self->node, 1), P2P_EINVAL, "report it once");
 }
 
 /* In round k, only the nodes from rank k on ask for a mean. */
@@ -416,7 +419,7 @@ START_TEST(a_changed_problem_is_solved_from_the_last_state)
     for (size_t i = 0; i < NODES; i++)
         apps[i].shift = 1e-3;
     run_until(201);
-    ck_ok(p2p_node_read(apps->node, (p2p_vec){ x, DIM, P2P_F64 }, NULL));
+    ck_ok(p2p_node_copy_iterate(apps->node, (p2p_vec){ x, DIM, P2P_F64 }, NULL));
     ck_assert_double_lt(error_of(x), 1e-3);
     run_until(UINT32_MAX);
     ck_assert_double_lt(error_of(apps->x), 1e-9);

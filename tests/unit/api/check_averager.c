@@ -8,7 +8,7 @@
 #include "runner.h"
 
 #include <math.h>
-#include <p2popt/averager.h>
+#include <p2popt/unstable/averager.h>
 #include <p2popt/unstable/simulator.h>
 #include <stdio.h>
 
@@ -74,9 +74,9 @@ static int
 is_early(void)
 {
     for (size_t r = 0; r < NODES; r++)
-        if (trainers[r].has_left || p2p_averager_look(trainers[r].averager)->steps >= STEPS / 2)
+        if (trainers[r].has_left || p2p_averager_get_progress(trainers[r].averager)->steps >= STEPS / 2)
             return 0;
-    return p2p_averager_look(trainers[0].averager)->steps >= CALM_STEPS;
+    return p2p_averager_get_progress(trainers[0].averager)->steps >= CALM_STEPS;
 }
 
 /* Called for each packet. Starts any fault that is due, and returns 0 to drop the packet. */
@@ -87,7 +87,7 @@ fate(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
 
     (void)user, (void)packet;
     *delay = 1e-4 * ((3 * from + to) % 5);
-    if (sender->countdown >= 0 && p2p_averager_look(sender->averager)->steps >= CALM_STEPS &&
+    if (sender->countdown >= 0 && p2p_averager_get_progress(sender->averager)->steps >= CALM_STEPS &&
         sender->countdown-- == 0) {
         sender->has_fault = 1;
         heals_at = p2p_simulator_now(simulator) + setting.outage;
@@ -139,7 +139,7 @@ start(trainer *self)
     ck_ok(open_averager(self));
     network = p2p_averager_node(self->averager)->driver.simulated.network;
     p2pi_sim_set_fate(network, fate, NULL);
-    begin(self, P2P_TASK_SETTLE);
+    begin(self, P2P_TASK_SYNC);
 }
 
 /* Entry i of a node's minimiser is rank * i / DIM. */
@@ -172,7 +172,7 @@ static void
 take_state(trainer *self)
 {
     size_t length;
-    const void *state = p2p_averager_state(self->averager, &length);
+    const void *state = p2p_averager_get_state(self->averager, &length);
 
     ck_assert_uint_eq(length, sizeof self->x);
     memcpy(self->x, state, length);
@@ -182,7 +182,7 @@ take_state(trainer *self)
 static void
 compute_gradient(trainer *self)
 {
-    const int is_due = p2p_averager_look(self->averager)->steps == CALM_STEPS;
+    const int is_due = p2p_averager_get_progress(self->averager)->steps == CALM_STEPS;
 
     if (is_due && self->stops)
         p2p_node_stop(p2p_averager_node(self->averager));
@@ -197,19 +197,19 @@ follow(trainer *self, p2p_averager_event event)
         self->has_ended = 1;
         p2p_averager_destroy(&self->averager);
     } else if (event == P2P_AVERAGER_GIVE)
-        ck_ok(p2p_averager_give(self->averager, self->x, sizeof self->x));
+        ck_ok(p2p_averager_set_state(self->averager, self->x, sizeof self->x));
     else if (event == P2P_AVERAGER_TAKE)
         take_state(self);
     else if (self->task == P2P_TASK_STEP) {
         if (event == P2P_AVERAGER_DONE)
             apply_mean(self);
-        begin(self, setting.is_stormy && draw(4) == 0 ? P2P_TASK_GATHER : P2P_TASK_SETTLE);
+        begin(self, setting.is_stormy && draw(4) == 0 ? P2P_TASK_GATHER : P2P_TASK_SYNC);
     } else if (self->task == P2P_TASK_GATHER)
-        begin(self, P2P_TASK_SETTLE);
+        begin(self, P2P_TASK_SYNC);
     else if (self->task == P2P_TASK_LEAVE) {
         self->has_left = 1;
         p2p_averager_destroy(&self->averager);
-    } else if (p2p_averager_look(self->averager)->steps < STEPS)
+    } else if (p2p_averager_get_progress(self->averager)->steps < STEPS)
         compute_gradient(self);
     else
         begin(self, P2P_TASK_LEAVE);
@@ -224,10 +224,10 @@ work(trainer *self)
         self->resumes_at = 0;
         (self->averager == NULL ? start : begin_step)(self);
     }
-    while (p2p_averager_look(self->averager)->is_busy &&
+    while (p2p_averager_get_progress(self->averager)->is_busy &&
            (self->status = p2p_averager_wait(self->averager, 0, &event)) == P2P_OK)
         follow(self, event);
-    if (self->status != P2P_OK && self->averager != NULL && !p2p_averager_look(self->averager)->is_busy) {
+    if (self->status != P2P_OK && self->averager != NULL && !p2p_averager_get_progress(self->averager)->is_busy) {
         snprintf(self->error, sizeof self->error, "%s", p2p_last_error());
         p2p_averager_destroy(&self->averager);
     }
@@ -459,7 +459,7 @@ START_TEST(dynamic_membership_is_refused)
 {
     open_swarm((scene){ 0 });
     ck_ok(p2p_swarm_set(swarm, "max-nodes", "4"));
-    ck_fails(open_averager(trainers), P2P_ENOTSUP, "seats 4: the members of an averager are fixed");
+    ck_fails(open_averager(trainers), P2P_ENOTSUP, "max-nodes 4: the members of an averager are fixed");
     close_swarm();
 }
 END_TEST
@@ -476,7 +476,7 @@ START_TEST(wrong_calls_are_refused)
     ck_ok(p2p_swarm_set(swarm, "compressor", "sign"));
     ck_ok(open_averager(self));
     ck_fails(p2p_averager_wait(self->averager, 0, &event), P2P_EINVAL, "expected p2p_averager_begin first");
-    ck_fails(p2p_averager_give(self->averager, NULL, 0), P2P_EINVAL, "after P2P_AVERAGER_GIVE");
+    ck_fails(p2p_averager_set_state(self->averager, NULL, 0), P2P_EINVAL, "after P2P_AVERAGER_GIVE");
     ck_fails(p2p_averager_get(self->averager, 0, x, &is_used), P2P_EINVAL, "there is no mean");
     ck_fails(p2p_averager_put(self->averager, 1, p2p_view_of(x)), P2P_EINVAL, "layer 1: expected 0 to 0");
     ck_fails(p2p_averager_put(self->averager, 0, (p2p_view){ x.data, DIM, P2P_F32 }), P2P_EINVAL, "96 of f64");

@@ -63,8 +63,8 @@ open_counting(application *self)
     self->table.samples = 4;
     self->table.start = count_start;
     self->table.hvp = count_hvp;
-    self->table.value = count_value;
-    self->config.values = 1;
+    self->table.objective = count_value;
+    self->config.report_objective = 1;
     self->config.on_log = count_log;
     self->config.on_report = count_report;
     return open_callback(self);
@@ -72,7 +72,7 @@ open_counting(application *self)
 
 START_TEST(new_and_destroy_call_no_callback)
 {
-    const p2p_entry *method;
+    const p2p_component_info *method;
 
     calls = 0;
     for (size_t i = 0; (method = p2p_family_entry(P2P_FAMILY_METHOD, i)) != NULL; i++) {
@@ -148,7 +148,7 @@ START_TEST(a_destroyed_node_informs_its_neighbours)
     run_until(UINT32_MAX);
     ck_ok(p2p_node_health(apps[1].node, &health, &first, 1));
     ck_assert_int_eq(health.end, P2P_END_ROUNDS);
-    ck_assert_str_eq(first.why, "it has left");
+    ck_assert_str_eq(first.reason, "it has left");
 }
 END_TEST
 
@@ -171,7 +171,7 @@ START_TEST(a_busy_node_admits_a_neighbour)
             ck_assert_int_ne(p->event.kind, P2P_EVENT_END);
             if (p->event.kind == P2P_EVENT_GRADIENT) {
                 compute(p);
-                ck_ok(p2p_node_layer(p->node, P2P_ALL_LAYERS));
+                ck_ok(p2p_node_submit_layer(p->node, P2P_ALL_LAYERS));
             }
         }
     ck_assert_uint_gt(apps[1].event.round, 20);

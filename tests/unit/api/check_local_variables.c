@@ -18,7 +18,9 @@ solve(void *user, const double *w, const double *t, double *x)
     return P2P_OK;
 }
 
-static const p2p_local_vt table = { .size = sizeof table, .dim = DIM, .budgets = 1, .share = share, .solve = solve };
+static const p2p_coupled_definition table = {
+    .size = sizeof table, .dim = DIM, .budgets = 1, .budget_shares = share, .solve = solve
+};
 
 /*
  * The budget holds x[0] at the only node's share of 1. The other entries are free, and take their preferred values.
@@ -33,15 +35,15 @@ START_TEST(a_node_gives_its_own_variables)
     ck_ok(p2p_swarm_new(&config.swarm));
     ck_ok(p2p_swarm_set(config.swarm, "security", "none"));
     ck_ok(p2p_swarm_add(config.swarm, "ipc://local-variables.socket", NULL));
-    ck_ok(p2p_problem_local(&config.problem, &table, NULL));
+    ck_ok(p2p_problem_new_coupled(&config.problem, &table, NULL));
     ck_ok(p2p_node_new(&node, &config));
-    ck_assert_int_eq(p2p_node_read(node, (p2p_vec){ x, DIM, P2P_F64 }, NULL), P2P_ETIMEDOUT);
+    ck_assert_int_eq(p2p_node_copy_iterate(node, (p2p_vec){ x, DIM, P2P_F64 }, NULL), P2P_ETIMEDOUT);
     while (event.kind != P2P_EVENT_END) {
         ck_ok(p2p_node_step(node, &event));
         ck_assert_uint_eq(event.x.dim, DIM);
     }
     ck_assert_int_eq(event.end, P2P_END_TOLERANCE);
-    ck_ok(p2p_node_read(node, (p2p_vec){ x, DIM, P2P_F64 }, NULL));
+    ck_ok(p2p_node_copy_iterate(node, (p2p_vec){ x, DIM, P2P_F64 }, NULL));
     ck_assert_mem_eq(x, p2p_node_solution(node).data, sizeof x);
     ck_assert_double_eq_tol(x[0], 1, 1e-5);
     ck_assert_double_eq(x[2], 5);
@@ -65,12 +67,12 @@ static struct {
 static p2p_status
 problem_of(void *user, size_t rank, p2p_problem **out)
 {
-    p2p_local_vt f = table;
+    p2p_coupled_definition f = table;
 
     (void)user;
     f.warm_start = runs.from != NULL ? runs.from[rank].state : NULL;
     f.warm_start_count = runs.from != NULL ? runs.from[rank].count : 0;
-    return p2p_problem_local(out, &f, NULL);
+    return p2p_problem_new_coupled(out, &f, NULL);
 }
 
 static void
@@ -127,7 +129,7 @@ START_TEST(the_automatic_choice_is_admm)
     p2p_swarm *swarm;
 
     ck_ok(p2p_swarm_new(&swarm));
-    ck_ok(p2p_problem_local(&choice.problem, &table, NULL));
+    ck_ok(p2p_problem_new_coupled(&choice.problem, &table, NULL));
     ck_ok(p2p_swarm_choose(swarm, &choice));
     ck_assert_str_eq(p2p_swarm_get(swarm, "method"), "admm");
     ck_assert_str_eq(p2p_swarm_get(swarm, "topology"), "exponential");
@@ -141,7 +143,7 @@ START_TEST(there_is_no_common_gradient)
     double x[1] = { 0 }, g[1];
     p2p_problem *problem;
 
-    ck_ok(p2p_problem_local(&problem, &table, NULL));
+    ck_ok(p2p_problem_new_coupled(&problem, &table, NULL));
     ck_fails(p2p_problem_grad(problem, (p2p_view){ x, 1, P2P_F64 }, NULL, 0, (p2p_vec){ g, 1, P2P_F64 }), P2P_ENOTSUP,
              "a coupled problem has no common gradient");
     p2p_problem_destroy(&problem);

@@ -19,12 +19,12 @@ START_TEST(nodes_refuse_null)
 {
     ck_null(p2p_node_new(NULL, &p->config));
     ck_null(p2p_node_new(&p->node, NULL));
-    ck_null(p2p_node_open(&p->node, NULL, NULL, p->own.x));
+    ck_null(p2p_node_new_from_files(&p->node, NULL, NULL, p->own.x));
     ck_null(p2p_node_run(NULL));
     ck_null(p2p_node_step(NULL, &p->event));
     ck_null(p2p_node_next(NULL, 1, NULL));
-    ck_null(p2p_node_layer(NULL, 0));
-    ck_null(p2p_node_read(NULL, p->own.x, NULL));
+    ck_null(p2p_node_submit_layer(NULL, 0));
+    ck_null(p2p_node_copy_iterate(NULL, p->own.x, NULL));
     ck_assert(p2p_node_fd(NULL) == -1 && p2p_node_solution(NULL).data == NULL &&
               p2p_node_end(NULL) == P2P_END_FAILED);
     p2p_node_stop(NULL);
@@ -33,13 +33,13 @@ START_TEST(nodes_refuse_null)
     p2p_node_destroy(NULL);
     ck_ok(open_callback(p));
     ck_null(p2p_node_step(p->node, NULL));
-    ck_null(p2p_node_read(p->node, (p2p_vec){ NULL, DIM, P2P_F64 }, NULL));
+    ck_null(p2p_node_copy_iterate(p->node, (p2p_vec){ NULL, DIM, P2P_F64 }, NULL));
     ck_null(p2p_node_health(p->node, NULL, NULL, 0));
-    ck_null(p2p_node_keep(p->node, NULL, 1));
+    ck_null(p2p_node_set_app_state(p->node, NULL, 1));
     ck_null(p2p_node_mean(p->node, NULL, 1));
-    ck_ok(p2p_node_keep(p->node, "abc", 3));
-    ck_assert_uint_eq(p2p_node_kept(p->node, NULL, 3), 3);
-    ck_null(p2p_node_admit(p->node, NULL));
+    ck_ok(p2p_node_set_app_state(p->node, "abc", 3));
+    ck_assert_uint_eq(p2p_node_get_app_state(p->node, NULL, 3), 3);
+    ck_null(p2p_node_update_members(p->node, NULL));
 }
 END_TEST
 
@@ -144,7 +144,7 @@ START_TEST(invalid_own_loops_are_refused)
     p->own.size = 0;
     ck_fails(open_own(p), P2P_EINVAL, "size 0");
     ck_fails(open_callback(p), P2P_EINVAL, "both");
-    ck_fails(p2p_swarm_run(&p->config, "sim", NULL, NULL, NULL), P2P_ENOTSUP, "config.own");
+    ck_fails(p2p_swarm_run(&p->config, "sim", NULL, NULL, NULL), P2P_ENOTSUP, "config.loop");
     p[1].x[3] = NAN;
     ck_fails(open_own(&p[1]), P2P_EINVAL, "entry 3");
 }
@@ -175,10 +175,10 @@ START_TEST(calls_must_suit_the_node)
     ck_ok(open_own(p));
     ck_fails(p2p_node_run(p->node), P2P_EINVAL, "p2p_node_next");
     ck_fails(p2p_node_next(p->node, NAN, NULL), P2P_EINVAL, "seconds");
-    ck_fails(p2p_node_layer(p->node, 0), P2P_EINVAL, "not expected");
-    ck_fails(p2p_node_layer(p->node, LAYERS), P2P_EINVAL, "0 to 2");
+    ck_fails(p2p_node_submit_layer(p->node, 0), P2P_EINVAL, "not expected");
+    ck_fails(p2p_node_submit_layer(p->node, LAYERS), P2P_EINVAL, "0 to 2");
     ck_ok(open_callback(&p[1]));
-    ck_fails(p2p_node_next(p[1].node, 1, NULL), P2P_EINVAL, "config.own");
+    ck_fails(p2p_node_next(p[1].node, 1, NULL), P2P_EINVAL, "config.loop");
     p2p_node_stop(p[1].node);
     ck_ok(p2p_node_run(p[1].node));
     ck_fails(p2p_node_run(p[1].node), P2P_EINVAL, "already");
@@ -218,7 +218,7 @@ START_TEST(a_config_may_be_shorter_or_longer)
     } longer = { p->config, 1 };
 
     longer.config.size = sizeof longer;
-    longer.config.own = &p->own;
+    longer.config.loop = &p->own;
     ck_fails(p2p_node_new(&p->node, &longer.config), P2P_ENOTSUP, "newer");
     longer.newer = 0;
     ck_ok(p2p_node_new(&p->node, &longer.config));
@@ -297,8 +297,8 @@ START_TEST(a_whole_swarm_refuses_the_members_of_one_node)
         const char *message;
         p2p_node_config config;
     } cases[] = {
-        { "config.table->sent_log ",
-          { .table = &(p2p_table_config){ .size = sizeof(p2p_table_config), .sent_log = "sent.jsonl" } } },
+        { "config.data->audit_log ",
+          { .data = &(p2p_data_config){ .size = sizeof(p2p_data_config), .audit_log = "sent.jsonl" } } },
         { "config.rank ", { .rank = 1 } },
         { "config.identity ", { .identity = &identity } },
         { "config.problem ", { .problem = problem } },
@@ -325,8 +325,8 @@ START_TEST(a_simulator_refuses_a_record)
     p2p_simulator *simulator;
 
     ck_ok(p2p_simulator_new(&simulator, NODES, 0, 0));
-    p->config.table = &(p2p_table_config){ .size = sizeof(p2p_table_config), .sent_log = "sent.jsonl" };
-    ck_fails(p2p_simulator_node(simulator, &p->node, &p->config), P2P_ENOTSUP, "config.table->sent_log ");
+    p->config.data = &(p2p_data_config){ .size = sizeof(p2p_data_config), .audit_log = "sent.jsonl" };
+    ck_fails(p2p_simulator_node(simulator, &p->node, &p->config), P2P_ENOTSUP, "config.data->audit_log ");
     p2p_simulator_destroy(&simulator);
 }
 END_TEST

@@ -76,7 +76,7 @@ round_bowl(void *user, size_t rank, const double *x, double *g)
 START_TEST(a_declared_convexity_gives_a_bound)
 {
     p2p_solve_config problem = {
-        .size = sizeof problem, .dim = 2, .gradient = round_bowl, .settings = "tolerance=1e-6", .convexity = 2
+        .size = sizeof problem, .dim = 2, .gradient = round_bowl, .settings = "tolerance=1e-6", .strong_convexity = 2
     };
     double x[2] = { 9, 9 };
     p2p_verdict verdict = { .size = sizeof verdict };
@@ -84,11 +84,11 @@ START_TEST(a_declared_convexity_gives_a_bound)
     ck_ok(p2p_solve_in_process(&problem, 3, x, &verdict));
     ck_assert(verdict.outcome == P2P_CONVERGED && verdict.measure == P2P_MEASURE_BOUND);
     ck_assert_double_le(pow(x[0] - 1, 2) + 1.5 * pow(x[1] - 1, 2), verdict.figure);
-    problem.convexity = -1;
+    problem.strong_convexity = -1;
     ck_assert_int_eq(p2p_solve_in_process(&problem, 3, x, &verdict), P2P_EINVAL);
     ck_assert_ptr_nonnull(strstr(p2p_last_error(), "convexity is -1"));
-    /* A caller compiled before `convexity` was added has a shorter struct, so the invalid value must be ignored. */
-    problem.size = offsetof(p2p_solve_config, convexity);
+    /* A caller compiled before `strong_convexity` was added has a shorter struct, so the invalid value must be ignored. */
+    problem.size = offsetof(p2p_solve_config, strong_convexity);
     ck_ok(p2p_solve_in_process(&problem, 3, x, &verdict));
     ck_assert_int_ne(verdict.measure, P2P_MEASURE_BOUND);
 }
@@ -231,7 +231,7 @@ START_TEST(a_loss_that_has_risen_is_not_converged)
                                        .gradient = noisy_bowl,
                                        .user = seed,
                                        .settings = settings[_i],
-                                       .value = loss_of_bowl };
+                                       .objective = loss_of_bowl };
     p2p_verdict verdict = { .size = sizeof verdict };
 
     failing_call = 0;
@@ -275,7 +275,7 @@ START_TEST(a_rise_allows_for_the_prox_and_for_rounding)
                                        .dim = 1,
                                        .gradient = shared_bowl,
                                        .settings = cases[_i].settings,
-                                       .value = loss_of_shared_bowl };
+                                       .objective = loss_of_shared_bowl };
     p2p_verdict verdict = { .size = sizeof verdict };
 
     failing_call = 0;
@@ -347,7 +347,7 @@ START_TEST(the_last_check_has_the_loss_and_the_slope)
                                  .gradient = noisy_bowl,
                                  .user = seed,
                                  .settings = "rounds=200",
-                                 .value = loss_of_bowl };
+                                 .objective = loss_of_bowl };
     p2p_verdict verdict = { .size = sizeof verdict };
 
     failing_call = 0;
@@ -431,7 +431,7 @@ matrix_game(void *user, size_t rank, const double *x, double *f)
     return P2P_OK;
 }
 
-static const p2p_layer players[] = { { "u", 2, 1, 0, 0 }, { "v", 2, 1, 2, P2P_LAYER_MAX } };
+static const p2p_layer players[] = { { "u", 2, 1, 0, 0 }, { "v", 2, 1, 2, P2P_LAYER_MAXIMISE } };
 
 START_TEST(each_layer_has_its_own_set)
 {
@@ -439,7 +439,7 @@ START_TEST(each_layer_has_its_own_set)
                                  .dim = 4,
                                  .gradient = matrix_game,
                                  .set = "simplex|simplex",
-                                 .game = 1,
+                                 .kind = P2P_VARIATIONAL_INEQUALITY,
                                  .layers = players,
                                  .layer_count = 2 };
     double x[4] = { 1, 0, 1, 0 };
@@ -507,7 +507,7 @@ observed_problem(observed_run *run, const char *settings)
                                .gradient = distance_gradient,
                                .user = run,
                                .settings = settings,
-                               .value = squared_distance,
+                               .objective = squared_distance,
                                .on_progress = observe };
 }
 
@@ -527,7 +527,7 @@ START_TEST(the_verdict_has_the_objective_and_the_work)
     ck_assert(run.progress.bytes_sent > 0 && verdict.bytes_sent >= run.progress.bytes_sent);
     ck_assert(run.progress.seconds > 0 && verdict.seconds >= run.progress.seconds);
     run = (observed_run){ 0 };
-    problem.value = NULL;
+    problem.objective = NULL;
     ck_ok(p2p_solve_in_process(&problem, 4, (double[]){ 5 }, &verdict));
     ck_assert_double_nan(verdict.value);
 }
@@ -763,7 +763,7 @@ static const struct {
     { "method", "auto", P2P_PROBLEM_GAME, "cold-vi:" },
     { "method", "cold", 0, "cold:" },
     { "batch", "2", 0, "acold:" },
-    { "seed", "1", P2P_PROBLEM_UPDATES, "cold:" },
+    { "seed", "1", P2P_PROBLEM_PSEUDO_GRADIENT, "cold:" },
     { "max-byzantine", "1", 0, "byz-ef21:" },
 };
 
@@ -779,16 +779,16 @@ static p2p_status
 problem_of_row(void *user, size_t rank, p2p_problem **out)
 {
     static const p2p_layer layer = { .name = "x", .rows = 2, .cols = 1, .offset = 0, .flags = 0 };
-    const p2p_problem_vt table = { .size = sizeof table,
-                                   .layers = &layer,
-                                   .layer_count = 1,
-                                   .samples = 10,
-                                   .flags = defaults[*(int *)user].flags,
-                                   .grad = identity,
-                                   .smoothness = 1 };
+    const p2p_problem_definition table = { .size = sizeof table,
+                                           .layers = &layer,
+                                           .layer_count = 1,
+                                           .samples = 10,
+                                           .flags = defaults[*(int *)user].flags,
+                                           .gradient = identity,
+                                           .smoothness = 1 };
 
     (void)rank;
-    return p2p_problem_callback(out, &table, NULL, P2P_F64);
+    return p2p_problem_new_custom(out, &table, NULL, P2P_F64);
 }
 
 static void
@@ -857,7 +857,7 @@ START_TEST(the_verdict_begins_with_a_wrong_gradient)
     const p2p_solve_config problem = { .size = sizeof problem,
                                        .dim = CYCLE_DIM,
                                        .gradient = cycle_gradient,
-                                       .value = cycle_value,
+                                       .objective = cycle_value,
                                        .user = &mistakes[_i] };
     p2p_verdict verdict = { .size = sizeof verdict };
     double x[CYCLE_DIM] = { 0 };

@@ -11,7 +11,7 @@
 
 enum { NODES = 3, DIM = 2 };
 
-static p2p_problem_vt tables[NODES];
+static p2p_problem_definition tables[NODES];
 static p2p_layer layers[NODES];
 static double parameters[NODES], result[DIM];
 static size_t products[NODES];
@@ -65,8 +65,8 @@ set_up(void)
     type = P2P_F64;
     for (size_t i = 0; i < NODES; i++) {
         layers[i] = (p2p_layer){ .name = "x", .rows = DIM, .cols = 1, .offset = 0, .flags = 0 };
-        tables[i] = (p2p_problem_vt){
-            .size = sizeof *tables, .layers = &layers[i], .layer_count = 1, .grad = gradient, .smoothness = 32
+        tables[i] = (p2p_problem_definition){
+            .size = sizeof *tables, .layers = &layers[i], .layer_count = 1, .gradient = gradient, .smoothness = 32
         };
     }
 }
@@ -75,7 +75,7 @@ static p2p_status
 problem_of(void *user, size_t rank, p2p_problem **out)
 {
     (void)user;
-    return p2p_problem_callback(out, &tables[rank], (void *)rank, type);
+    return p2p_problem_new_custom(out, &tables[rank], (void *)rank, type);
 }
 
 static void
@@ -168,8 +168,8 @@ START_TEST(newton_methods_use_custom_hessian_products)
     type = _i % 2 ? P2P_F32 : P2P_F64;
     ck_fails(run(newton_methods[_i / 2]), P2P_ENOTSUP, "implements hvp");
     for (size_t i = 0; i < NODES; i++)
-        tables[i] = (p2p_problem_vt){
-            .size = sizeof *tables, .layers = &layers[i], .layer_count = 1, .grad = gradient, .hvp = product
+        tables[i] = (p2p_problem_definition){
+            .size = sizeof *tables, .layers = &layers[i], .layer_count = 1, .gradient = gradient, .hvp = product
         };
     ck_ok(run(newton_methods[_i / 2]));
     ck_assert_double_eq_tol(result[0], 0.3, type == P2P_F32 ? 1e-5 : 1e-10);

@@ -49,9 +49,9 @@ run_and_save(void)
             if (p->event.kind != P2P_EVENT_GRADIENT)
                 continue;
             if (p->event.round == SAVED_ROUND)
-                saved += p2p_node_save(p->node, file_of(p->config.rank, "")) == P2P_OK;
+                saved += p2p_node_checkpoint(p->node, file_of(p->config.rank, "")) == P2P_OK;
             compute(p);
-            ck_ok(p2p_node_layer(p->node, P2P_ALL_LAYERS));
+            ck_ok(p2p_node_submit_layer(p->node, P2P_ALL_LAYERS));
         }
     }
     return saved;
@@ -99,7 +99,7 @@ START_TEST(methods_for_training_can_be_saved)
 
     DESCRIBE("method", methods[_i], "compressor", "sign", "topology", "complete", "rounds", "9", "search", "no");
     open_all(open_own);
-    ck_assert_int_eq(p2p_node_save(apps->node, file_of(0, "")), P2P_ENOTSUP);
+    ck_assert_int_eq(p2p_node_checkpoint(apps->node, file_of(0, "")), P2P_ENOTSUP);
     ck_assert_uint_eq(run_and_save(), NODES);
     check_resumption(methods[_i]);
 }
@@ -151,7 +151,7 @@ START_TEST(the_last_app_loop_continues_alone)
     for (application *p = apps + 1; p < apps + NODES; p++) {
         ck_assert_int_eq(p2p_node_disconnect(p->node, -1), P2P_EINVAL);
         ck_ok(p2p_node_disconnect(p->node, 60));
-        ck_ok(p2p_node_save(p->node, file_of(p->config.rank, "")));
+        ck_ok(p2p_node_checkpoint(p->node, file_of(p->config.rank, "")));
     }
     run_until(UINT32_MAX);
     ck_assert_int_eq(apps[0].event.end, P2P_END_ROUNDS);

@@ -23,7 +23,7 @@ step(application *self)
     ck_ok(p2p_node_step(self->node, &self->event));
     if (self->event.kind == P2P_EVENT_GRADIENT) {
         compute(self);
-        ck_ok(p2p_node_layer(self->node, P2P_ALL_LAYERS));
+        ck_ok(p2p_node_submit_layer(self->node, P2P_ALL_LAYERS));
     }
     poll(NULL, 0, self->event.kind == P2P_EVENT_WAIT);
 }
@@ -38,7 +38,7 @@ send_hellos(application *self)
     p2p_neighbour neighbours[] = { { .size = sizeof *neighbours }, { .size = sizeof *neighbours } };
     p2p_health health = { .size = sizeof health };
 
-    while (neighbours[0].bytes_out == 0 || neighbours[1].bytes_out == 0) {
+    while (neighbours[0].bytes_sent == 0 || neighbours[1].bytes_sent == 0) {
         step(self);
         ck_ok(p2p_node_health(self->node, &health, neighbours, NODES - 1));
     }

@@ -26,14 +26,14 @@ make_many(size_t count)
 START_TEST(each_of_many_layers_has_its_set)
 {
     const size_t count = _i == 0 ? 5 : MANY;
-    const p2p_problem_vt table = {
-        .size = sizeof table, .layers = many_layers, .layer_count = count, .grad = gradient, .set = many_sets
+    const p2p_problem_definition table = {
+        .size = sizeof table, .layers = many_layers, .layer_count = count, .gradient = gradient, .set = many_sets
     };
     double x[MANY];
     p2p_problem *problem;
 
     make_many(count);
-    ck_ok(p2p_problem_callback(&problem, &table, NULL, P2P_F64));
+    ck_ok(p2p_problem_new_custom(&problem, &table, NULL, P2P_F64));
     p2p_vec_fill((p2p_vec){ x, count, P2P_F64 }, 999);
     ck_ok(p2p_problem_prox(problem, 1, (p2p_vec){ x, count, P2P_F64 }));
     for (size_t i = 0; i < count; i++)
@@ -47,15 +47,15 @@ static const p2p_layer pairs[] = { { "u", 2, 1, 0, 0 }, { "v", 2, 1, 2, 0 } };
 static p2p_status
 open_pairs(p2p_problem **out, const char *set, const double *low, const double *high, p2p_dtype type)
 {
-    const p2p_problem_vt table = { .size = sizeof table,
-                                   .layers = pairs,
-                                   .layer_count = 2,
-                                   .grad = gradient,
-                                   .set = set,
-                                   .lower = low,
-                                   .upper = high };
+    const p2p_problem_definition table = { .size = sizeof table,
+                                           .layers = pairs,
+                                           .layer_count = 2,
+                                           .gradient = gradient,
+                                           .set = set,
+                                           .lower = low,
+                                           .upper = high };
 
-    return p2p_problem_callback(out, &table, NULL, type);
+    return p2p_problem_new_custom(out, &table, NULL, type);
 }
 
 static const double free_low[] = { -INFINITY, -INFINITY, -1, 0 }, free_high[] = { INFINITY, INFINITY, 2, 0 };
@@ -132,13 +132,13 @@ START_TEST(a_simplex_with_bounds_has_an_exact_projection_and_gap)
     static const p2p_layer layer = { .name = "w", .rows = ASSETS, .cols = 1, .offset = 0, .flags = 0 };
     p2p_random random = p2p_random_open(1, 0, 0, P2P_STREAM_BATCH);
     double least[ASSETS], most[ASSETS], v[ASSETS], x[ASSETS], f[ASSETS], gap;
-    const p2p_problem_vt table = { .size = sizeof table,
-                                   .layers = &layer,
-                                   .layer_count = 1,
-                                   .grad = gradient,
-                                   .set = "simplex",
-                                   .lower = least,
-                                   .upper = most };
+    const p2p_problem_definition table = { .size = sizeof table,
+                                           .layers = &layer,
+                                           .layer_count = 1,
+                                           .gradient = gradient,
+                                           .set = "simplex",
+                                           .lower = least,
+                                           .upper = most };
     p2p_problem *problem;
 
     for (size_t trial = 0; trial < 400; trial++) {
@@ -153,7 +153,7 @@ START_TEST(a_simplex_with_bounds_has_an_exact_projection_and_gap)
         }
         v[trial % ASSETS] *= trial % 5 == 0 ? 1e20 : 1;
         memcpy(x, v, sizeof x);
-        ck_ok(p2p_problem_callback(&problem, &table, NULL, P2P_F64));
+        ck_ok(p2p_problem_new_custom(&problem, &table, NULL, P2P_F64));
         ck_ok(p2p_problem_prox(problem, 1, (p2p_vec){ x, ASSETS, P2P_F64 }));
         assert_nearest(v, x, least, most);
         for (size_t k = 0; k < ASSETS; k++)
@@ -220,7 +220,7 @@ START_TEST(an_app_loop_solves_a_game_on_a_set)
         upper[k] = _i == 0 ? INFINITY : 0.25 * (double)k;
     }
     for (application *p = apps; p < apps + NODES; p++) {
-        p->own.game = 1;
+        p->own.kind = P2P_VARIATIONAL_INEQUALITY;
         p->own.smoothness = 3;
         p->own.set = _i == 0 ? "orthant" : NULL;
         p->own.lower = _i == 0 ? NULL : lower;
@@ -267,15 +267,15 @@ keep_positive(void *user, double step, p2p_vec z)
 static p2p_status
 game_with_prox(void *user, size_t rank, p2p_problem **out)
 {
-    const p2p_problem_vt table = { .size = sizeof table,
-                                   .layers = pairs,
-                                   .layer_count = 2,
-                                   .flags = P2P_PROBLEM_GAME,
-                                   .grad = rotate,
-                                   .prox = keep_positive };
+    const p2p_problem_definition table = { .size = sizeof table,
+                                           .layers = pairs,
+                                           .layer_count = 2,
+                                           .flags = P2P_PROBLEM_GAME,
+                                           .gradient = rotate,
+                                           .prox = keep_positive };
 
     (void)user, (void)rank;
-    return p2p_problem_callback(out, &table, NULL, P2P_F64);
+    return p2p_problem_new_custom(out, &table, NULL, P2P_F64);
 }
 
 static void

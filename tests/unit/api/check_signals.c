@@ -206,7 +206,7 @@ END_TEST
 /* ---- an invitation. Only the main thread gets the signals, so it takes each role in turn */
 
 typedef struct {
-    p2p_meeting meeting;
+    p2p_invitation_config meeting;
     p2p_swarm *swarm;
     p2p_status status;
 } site;
@@ -254,12 +254,12 @@ START_TEST(two_sites_meet)
     has_ticket = 0;
     ck_ok(p2p_swarm_new(&swarm));
     for (size_t i = 0; i < 2; i++)
-        sites[i].meeting = (p2p_meeting){ .size = sizeof(p2p_meeting),
-                                          .identity = &identities[i],
-                                          .name = i ? "guest" : "inviter",
-                                          .host = "127.0.0.1",
-                                          .agree = agree,
-                                          .on_ticket = keep_ticket };
+        sites[i].meeting = (p2p_invitation_config){ .size = sizeof(p2p_invitation_config),
+                                                    .identity = &identities[i],
+                                                    .name = i ? "guest" : "inviter",
+                                                    .host = "127.0.0.1",
+                                                    .agree = agree,
+                                                    .on_ticket = keep_ticket };
     ck_assert_int_eq(p2pi_start_thread(&thread, meet_aside, &sites[1 - _i]), 0);
     ck_ok_with_timer(meet(&sites[_i]));
     pthread_join(thread, NULL);
@@ -333,7 +333,7 @@ START_TEST(texts_are_read_from_a_pipe)
     ck_ok_while_copying("swarm.yaml", "pipe", p2p_swarm_read(&swarm, "pipe"));
     write_text("table.csv", "x,y\n1,2\n2,4.5\n3,7\n");
     ck_ok_while_copying("table.csv", "pipe", p2p_data_read(&data, "csv:label=y:pipe", NULL));
-    ck_ok(p2p_problem_new(&problem, "ridge", data, P2P_F64, 0, 1, 1));
+    ck_ok(p2p_problem_new_builtin(&problem, "ridge", data, P2P_F64, 0, 1, 1));
     ck_ok(p2p_model_new(&model, problem, (double[]){ 1, 1 }));
     ck_ok(p2p_model_write(model, "model.json"));
     p2p_model_destroy(&model);

@@ -8,7 +8,7 @@ static p2p_simulator *simulator;
 static p2p_status
 open_simulated(application *self)
 {
-    self->config.own = &self->own;
+    self->config.loop = &self->own;
     return p2p_simulator_node(simulator, &self->node, &self->config);
 }
 

@@ -16,7 +16,7 @@ static p2p_status
 open_simulated(application *self)
 {
     self->own.g.data = reports == GRADIENT ? self->g : NULL;
-    self->config.own = &self->own;
+    self->config.loop = &self->own;
     self->event = (p2p_event){ .size = sizeof self->event };
     return p2p_simulator_node(simulator, &self->node, &self->config);
 }
@@ -57,7 +57,7 @@ update(application *self)
         self->x[i] = next;
     }
     for (size_t i = LAYERS - 1; early && i > 0; i--)
-        ck_ok(p2p_node_layer(self->node, i));
+        ck_ok(p2p_node_submit_layer(self->node, i));
     paused[self->config.rank] |= self->event.round == pause_round;
 }
 
@@ -226,10 +226,10 @@ START_TEST(an_end_between_two_layers_leaves_x_alone)
     on_point = pause_in_round_5;
     reach(0, 5);
     memcpy(x, apps->x, sizeof x);
-    ck_ok(p2p_node_layer(apps->node, 2));
+    ck_ok(p2p_node_submit_layer(apps->node, 2));
     wait_seconds(1);
     ck_ok(p2p_node_disconnect(apps->node, 0));
-    ck_ok(p2p_node_layer(apps->node, 1));
+    ck_ok(p2p_node_submit_layer(apps->node, 1));
     ck_ok(p2p_node_step(apps->node, &apps->event));
     ck_assert_int_eq(apps->event.end, P2P_END_LEFT);
     ck_assert_mem_eq(apps->x, x, sizeof x);

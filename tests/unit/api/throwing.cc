@@ -14,16 +14,16 @@ static p2p_status
 problem_of(void *, size_t, p2p_problem **out)
 {
     const p2p_layer layer = { "x", 3, 1, 0, 0 };
-    p2p_problem_vt table = {};
+    p2p_problem_definition table = {};
 
     table.size = sizeof table;
     table.layers = &layer;
     table.layer_count = 1;
     table.smoothness = 1;
-    table.grad = [](void *, p2p_view, const size_t *, size_t, p2p_vec) -> p2p_status {
+    table.gradient = [](void *, p2p_view, const size_t *, size_t, p2p_vec) -> p2p_status {
         throw std::range_error("no sensor");
     };
-    return p2p_problem_callback(out, &table, nullptr, P2P_F64);
+    return p2p_problem_new_custom(out, &table, nullptr, P2P_F64);
 }
 
 template <typename Call>

@@ -23,7 +23,7 @@ static const p2p_option sample_options[] = {
     { "inner", P2P_OPT_TEXT, "", NULL, NULL, "a text", offsetof(sample, inner) },
     { NULL, P2P_OPT_TEXT, NULL, NULL, NULL, NULL, 0 }
 };
-static const p2p_entry sample_entry = {
+static const p2p_component_info sample_entry = {
     .name = "sample", .help = "a sample", .source = "none", .options = sample_options, .param_size = sizeof(sample)
 };
 
@@ -161,7 +161,7 @@ START_TEST(commas_are_protected)
 }
 END_TEST
 
-static const p2p_entry *
+static const p2p_component_info *
 only_entry(size_t i)
 {
     return i == 0 ? &sample_entry : NULL;

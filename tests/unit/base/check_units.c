@@ -183,7 +183,7 @@ assert_options(const p2p_option *option)
 
 START_TEST(all_options_accept_the_units_of_their_kind)
 {
-    const p2p_entry *entry;
+    const p2p_component_info *entry;
 
     assert_options(p2p_swarm_options());
     for (int family = 0; family < P2P_FAMILY_COUNT; family++)

@@ -18,10 +18,10 @@ enum { NODES = 5, D = 1500 };
 static double x[NODES][D], y[NODES][D], residual[D], mean[D], own[D];
 static uint8_t buffers[NODES][16 * D], lean[16 * D + 100];
 
-static p2p_env
+static p2p_message_context
 env_of(size_t node)
 {
-    p2p_env env = { .seed = 3, .node = (uint32_t)node, .round = 4, .slot = 0, .scale = 2.5 };
+    p2p_message_context env = { .seed = 3, .node = (uint32_t)node, .round = 4, .slot = 0, .scale = 2.5 };
 
     return env;
 }
@@ -46,7 +46,7 @@ static const char *const reducible[] = { "identity", "randk:k=10%,shared=1", "ra
 START_TEST(all_nodes_hold_the_mean)
 {
     p2p_dtype type = _i % 2 ? P2P_F64 : P2P_F32;
-    p2p_shape shape = { D, type, NODES };
+    p2p_vector_shape shape = { D, type, NODES };
     p2p_compressor *c[NODES];
     const p2pi_stage *stages;
     p2p_vec total = { mean, D, P2P_F64 };
@@ -54,7 +54,7 @@ START_TEST(all_nodes_hold_the_mean)
     draw(type);
     p2p_vec_zero(total);
     for (size_t j = 0; j < NODES; j++) {
-        p2p_env env = env_of(j);
+        p2p_message_context env = env_of(j);
         double decoded[D];
         size_t len;
 
@@ -78,7 +78,7 @@ START_TEST(all_nodes_hold_the_mean)
         p2pi_stage_reduce(&stages[0], type, middle, stages[0].count - middle, buffers[0], buffers[j]);
     }
     for (size_t j = 0; j < NODES; j++) {
-        p2p_env env = env_of(j);
+        p2p_message_context env = env_of(j);
         p2p_vec rest = { residual, D, type };
 
         ck_ok(p2pi_collective_absorb(c[j], 0, &env, buffers[0]));
@@ -113,8 +113,8 @@ START_TEST(others_have_messages_only)
                                          "scaled(randk:k=1%,shared=1)",
                                          "ef14(topk:k=1%)",
                                          "topk:k=5+binary" };
-    p2p_shape shape = { D, P2P_F64, NODES };
-    p2p_env env = env_of(0);
+    p2p_vector_shape shape = { D, P2P_F64, NODES };
+    p2p_message_context env = env_of(0);
     const p2pi_stage *stages;
     p2p_compressor *c;
 
@@ -122,7 +122,7 @@ START_TEST(others_have_messages_only)
     ck_ok(p2p_compressor_new(&c, specs[_i], &shape));
     ck_assert_uint_eq(p2pi_collective_stages(c, &env, &stages), 1);
     ck_assert(stages[0].reduction == P2PI_REDUCE_NONE);
-    ck_assert(!(p2p_compressor_constants_of(c)->traits & P2P_REDUCIBLE));
+    ck_assert(!(p2p_compressor_constants_of(c)->traits & P2P_COMPRESSOR_REDUCIBLE));
     ck_fails(p2pi_collective_emit(c, 0, (p2p_view){ x[0], D, P2P_F64 }, &env, buffers[0]), P2P_ENOTSUP,
              "expected a linear or additive one");
     p2p_compressor_destroy(&c);
@@ -135,8 +135,8 @@ END_TEST
  */
 START_TEST(a_lost_all_reduce_of_clt_counts_as_nothing_sent)
 {
-    const p2p_shape shape = { D, P2P_F64, NODES };
-    const p2p_env env = env_of(0);
+    const p2p_vector_shape shape = { D, P2P_F64, NODES };
+    const p2p_message_context env = env_of(0);
     const p2p_view given = { x[0], D, P2P_F64 };
     p2p_compressor *c;
     const char *name;
@@ -155,8 +155,8 @@ END_TEST
 START_TEST(impossible_sums_are_refused)
 {
     static const char *const specs[] = { "identity", "binary" };
-    p2p_shape shape = { D, P2P_F64, NODES };
-    p2p_env env = env_of(0);
+    p2p_vector_shape shape = { D, P2P_F64, NODES };
+    p2p_message_context env = env_of(0);
     p2p_compressor *c;
 
     draw(P2P_F64);
@@ -199,7 +199,7 @@ enum { STAGED = sizeof staged / sizeof *staged };
 START_TEST(stages_end_in_the_mean_of_what_was_sent)
 {
     p2p_dtype type = _i % 2 ? P2P_F64 : P2P_F32;
-    p2p_shape shape = { D, type, NODES };
+    p2p_vector_shape shape = { D, type, NODES };
     static double left[NODES][D];
     p2p_compressor *c[NODES];
     p2p_view in[NODES];
@@ -208,13 +208,13 @@ START_TEST(stages_end_in_the_mean_of_what_was_sent)
     draw(type);
     for (size_t j = 0; j < NODES; j++) {
         ck_ok(p2p_compressor_new(&c[j], staged[_i / 2], &shape));
-        ck_assert(p2p_compressor_constants_of(c[j])->traits & P2P_REDUCIBLE);
+        ck_assert(p2p_compressor_constants_of(c[j])->traits & P2P_COMPRESSOR_REDUCIBLE);
         in[j] = (p2p_view){ x[j], D, type };
         out[j] = (p2p_vec){ y[j], D, type };
         rest[j] = (p2p_vec){ left[j], D, type };
     }
     for (uint32_t round = 0; round < 5; round++) {
-        p2p_env env = { .seed = 3, .node = 0, .round = round, .slot = 0, .scale = 1 };
+        p2p_message_context env = { .seed = 3, .node = 0, .round = round, .slot = 0, .scale = 1 };
         int owes = strncmp(staged[_i / 2], "clt", 3) == 0 && round > 0;
 
         ck_ok(collective_round(c, NODES, in, env, out, rest, NULL, NULL));
@@ -239,7 +239,7 @@ START_TEST(own_memory_is_what_was_left)
     static const char *const specs[] = { "powersgd:rank=3,memory=own", "powersgd+:rank=2,tau=2,memory=own",
                                          "acpsgd:rank=2,memory=own", "greedylore:rank=2,tau=3,memory=own",
                                          "clt:k=5%" };
-    p2p_shape shape = { D, P2P_F64, NODES };
+    p2p_vector_shape shape = { D, P2P_F64, NODES };
     static double left[NODES][D];
     p2p_compressor *c[NODES];
     p2p_view in[NODES];
@@ -253,7 +253,8 @@ START_TEST(own_memory_is_what_was_left)
         rest[j] = (p2p_vec){ left[j], D, P2P_F64 };
     }
     for (uint32_t round = 0; round < 4; round++) {
-        ck_ok(collective_round(c, NODES, in, (p2p_env){ .seed = 3, .node = 0, .round = round, .slot = 0, .scale = 1 },
+        ck_ok(collective_round(c, NODES, in,
+                               (p2p_message_context){ .seed = 3, .node = 0, .round = round, .slot = 0, .scale = 1 },
                                out, rest, NULL, NULL));
         for (size_t j = 0; j < NODES; j++)
             ck_assert_double_le(
@@ -268,7 +269,7 @@ END_TEST
 /* With second=1, the sketch only selects the k largest entries, whose exact values are then averaged. */
 START_TEST(a_second_exchange_is_exact)
 {
-    p2p_shape shape = { D, P2P_F64, NODES };
+    p2p_vector_shape shape = { D, P2P_F64, NODES };
     p2p_compressor *c[NODES];
     p2p_view in[NODES];
     p2p_vec out[NODES];
@@ -280,7 +281,8 @@ START_TEST(a_second_exchange_is_exact)
         in[j] = (p2p_view){ x[j], D, P2P_F64 };
         out[j] = (p2p_vec){ y[j], D, P2P_F64 };
     }
-    ck_ok(collective_round(c, NODES, in, (p2p_env){ .seed = 3, .node = 0, .round = 0, .slot = 0, .scale = 1 }, out,
+    ck_ok(collective_round(c, NODES, in,
+                           (p2p_message_context){ .seed = 3, .node = 0, .round = 0, .slot = 0, .scale = 1 }, out,
                            NULL, NULL, NULL));
     for (size_t i = 0; i < D; i++) {
         double sum = 0;
@@ -300,7 +302,7 @@ END_TEST
 /* Each vector has at most 30 nonzero entries, which top-k keeps. lhc adds them as integers, so the mean is exact. */
 START_TEST(lhc_loses_nothing)
 {
-    p2p_shape shape = { D, P2P_F32, NODES };
+    p2p_vector_shape shape = { D, P2P_F32, NODES };
     p2p_compressor *c[NODES];
     p2p_view in[NODES];
     p2p_vec out[NODES];
@@ -314,7 +316,8 @@ START_TEST(lhc_loses_nothing)
             p2p_vec_set((p2p_vec){ x[j], D, P2P_F32 }, (37 * i + 11 * j * i) % D,
                         ldexp(3 + 2 * (double)i, (int)i - 20));
     }
-    ck_ok(collective_round(c, NODES, in, (p2p_env){ .seed = 3, .node = 0, .round = 0, .slot = 0, .scale = 1 }, out,
+    ck_ok(collective_round(c, NODES, in,
+                           (p2p_message_context){ .seed = 3, .node = 0, .round = 0, .slot = 0, .scale = 1 }, out,
                            NULL, NULL, NULL));
     for (size_t i = 0; i < D; i++) {
         double sum = 0;
@@ -331,7 +334,7 @@ END_TEST
 /* 10 entries are shorter than a sketch. The tables for 600 entries are so small that some hashes fail. */
 START_TEST(lhc_adds_small_layers)
 {
-    const p2p_shape shape = { _i == 0 ? 10 : 600, P2P_F64, NODES };
+    const p2p_vector_shape shape = { _i == 0 ? 10 : 600, P2P_F64, NODES };
     p2p_compressor *c[NODES];
     p2p_view in[NODES];
     p2p_vec out[NODES];
@@ -345,7 +348,8 @@ START_TEST(lhc_adds_small_layers)
             x[j][i] = NODES * (double)(i + 1);
     }
     for (uint64_t seed = 0; seed < 50; seed++) {
-        ck_ok(collective_round(c, NODES, in, (p2p_env){ .seed = seed, .node = 0, .round = 0, .slot = 0, .scale = 1 },
+        ck_ok(collective_round(c, NODES, in,
+                               (p2p_message_context){ .seed = seed, .node = 0, .round = 0, .slot = 0, .scale = 1 },
                                out, NULL, NULL, NULL));
         for (size_t i = 0; i < shape.dim; i++)
             if (fabs(y[0][i] - (i % 50 < NODES ? (double)(i + 1) : 0)) > 1e-9)
@@ -383,8 +387,8 @@ END_TEST
 /* In each stage, a buffer with all bits set is rejected, because no combination of valid messages produces it. */
 START_TEST(impossible_stages_are_refused)
 {
-    p2p_shape shape = { D, P2P_F64, NODES };
-    p2p_env env = env_of(0);
+    p2p_vector_shape shape = { D, P2P_F64, NODES };
+    p2p_message_context env = env_of(0);
     const p2pi_stage *stages;
     p2p_compressor *c;
     size_t count;
@@ -415,8 +419,8 @@ END_TEST
  */
 START_TEST(extremes_without_this_node_are_refused)
 {
-    p2p_shape shape = { D, P2P_F64, NODES };
-    p2p_env env = env_of(0);
+    p2p_vector_shape shape = { D, P2P_F64, NODES };
+    p2p_message_context env = env_of(0);
     const p2pi_stage *stages;
     p2p_compressor *c;
 

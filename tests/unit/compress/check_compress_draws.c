@@ -32,7 +32,7 @@ START_TEST(subsets_are_tails_of_permutations)
     /* Each draw must leave the tables as it found them. */
     for (uint32_t round = 0; round < 20; round++)
         for (size_t k = 1; k <= dim; k += 1 + dim / 7) {
-            p2p_env env = { .seed = 9, .node = 4, .round = round, .slot = 2, .scale = 1 };
+            p2p_message_context env = { .seed = 9, .node = 4, .round = round, .slot = 2, .scale = 1 };
             p2p_random a = p2pi_draw(&env, 1), b = p2p_random_open(9, 4, round, 2 + 16 + 512);
 
             p2p_random_permutation(&b, dim, permutation);
@@ -53,7 +53,7 @@ START_TEST(dithers_take_parts_of_words)
     static const unsigned widths[] = { 24, 16, 8 };
     unsigned bits = widths[_i];
     size_t a_word = bits == 24 ? 1 : 32 / bits;
-    p2p_env env = { .seed = 5, .node = 1, .round = 2, .slot = 0, .scale = 1 };
+    p2p_message_context env = { .seed = 5, .node = 1, .round = 2, .slot = 0, .scale = 1 };
     p2p_random b = p2p_random_open(5, 1, 2, P2P_STREAM_COMPRESS);
     uint32_t words[100];
     double u[100];

@@ -13,7 +13,7 @@
 
 enum { D = 300, CAP = 1 << 16 };
 
-static const p2p_env env = { .seed = 1, .node = 0, .round = 0, .slot = 0, .scale = 1 };
+static const p2p_message_context env = { .seed = 1, .node = 0, .round = 0, .slot = 0, .scale = 1 };
 static uint8_t lean[CAP], frame[CAP];
 static double x[D], y[D];
 
@@ -22,7 +22,7 @@ static double x[D], y[D];
  */
 START_TEST(every_allocation_may_fail)
 {
-    const p2p_shape shape = { D, P2P_F64, 4 };
+    const p2p_vector_shape shape = { D, P2P_F64, 4 };
     const char *spec = compressor_spec_at((size_t)_i);
     p2p_compressor *c = NULL;
     p2p_status st = P2P_ENOMEM;
@@ -46,7 +46,7 @@ END_TEST
 
 START_TEST(rounds_allocate_nothing)
 {
-    const p2p_shape shape = { D, P2P_F64, 4 };
+    const p2p_vector_shape shape = { D, P2P_F64, 4 };
     p2p_random r = p2p_random_open(2, 0, 0, 0);
     p2p_vec out = { y, D, P2P_F64 };
     p2p_status st[6];
@@ -78,7 +78,7 @@ overwrite(const p2pi_slots *slots)
 
 START_TEST(scratch_arrays_keep_nothing_between_calls)
 {
-    const p2p_shape shape = { D, P2P_F64, 4 };
+    const p2p_vector_shape shape = { D, P2P_F64, 4 };
     p2p_random r = p2p_random_open(2, 0, 0, 0);
     p2p_compressor *alone, *sharing;
     p2pi_slots slots = { 0 };
@@ -87,7 +87,7 @@ START_TEST(scratch_arrays_keep_nothing_between_calls)
     ck_ok(p2p_compressor_new(&alone, compressor_spec_at((size_t)_i), &shape));
     ck_ok(p2p_compressor_new(&sharing, compressor_spec_at((size_t)_i), &shape));
     p2pi_compressor_share(sharing, &slots);
-    for (p2p_env e = env; e.round < 4; e.round++) {
+    for (p2p_message_context e = env; e.round < 4; e.round++) {
         size_t len, other_len;
 
         p2p_random_normal(&r, D, x);

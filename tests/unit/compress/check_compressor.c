@@ -9,7 +9,7 @@
 
 enum { D = 20, CAP = 4096 };
 
-static const p2p_env env = { .seed = 11, .node = 3, .round = 5, .slot = 0, .scale = 0.5 };
+static const p2p_message_context env = { .seed = 11, .node = 3, .round = 5, .slot = 0, .scale = 0.5 };
 static uint8_t buf[CAP], frame[CAP];
 static double x[D], y[D], z[D];
 
@@ -28,7 +28,7 @@ vec(double *data)
 static p2p_compressor *
 open_spec(const char *spec, size_t dim, p2p_dtype type)
 {
-    p2p_shape shape = { dim, type, 8 };
+    p2p_vector_shape shape = { dim, type, 8 };
     p2p_compressor *c;
 
     ck_ok(p2p_compressor_new(&c, spec, &shape));
@@ -66,32 +66,49 @@ START_TEST(constants)
         unsigned traits;
         double omega, delta, error2;
     } cases[] = {
-        { "identity", P2P_UNBIASED | P2P_CONTRACTIVE | P2P_LINEAR | P2P_LOSSLESS | P2P_REDUCIBLE, 0, 1, NAN },
-        { "topk:k=5", P2P_CONTRACTIVE | P2P_SPARSE, NAN, 0.25, NAN },
-        { "randk:k=5", P2P_UNBIASED | P2P_SPARSE | P2P_RANDOM | P2P_SHARED, 3, NAN, NAN },
-        { "randk:k=5,scale=0,shared=1,send=1", P2P_CONTRACTIVE | P2P_SPARSE | P2P_RANDOM | P2P_LINEAR, NAN, 0.25,
+        { "identity",
+          P2P_COMPRESSOR_UNBIASED | P2P_COMPRESSOR_CONTRACTIVE | P2P_COMPRESSOR_LINEAR | P2P_COMPRESSOR_LOSSLESS |
+              P2P_COMPRESSOR_REDUCIBLE,
+          0, 1, NAN },
+        { "topk:k=5", P2P_COMPRESSOR_CONTRACTIVE | P2P_COMPRESSOR_SPARSE, NAN, 0.25, NAN },
+        { "randk:k=5",
+          P2P_COMPRESSOR_UNBIASED | P2P_COMPRESSOR_SPARSE | P2P_COMPRESSOR_RANDOM | P2P_COMPRESSOR_SHARED, 3, NAN,
           NAN },
-        { "sign", P2P_CONTRACTIVE, NAN, 0.05, NAN },
+        { "randk:k=5,scale=0,shared=1,send=1",
+          P2P_COMPRESSOR_CONTRACTIVE | P2P_COMPRESSOR_SPARSE | P2P_COMPRESSOR_RANDOM | P2P_COMPRESSOR_LINEAR, NAN,
+          0.25, NAN },
+        { "sign", P2P_COMPRESSOR_CONTRACTIVE, NAN, 0.05, NAN },
         { "sign:norm=l2", 0, NAN, NAN, NAN },
-        { "sign:norm=none", P2P_ADDITIVE | P2P_REDUCIBLE, NAN, NAN, NAN },
-        { "qsgd:levels=1", P2P_UNBIASED | P2P_RANDOM, 4.4721359549995796, NAN, NAN },
-        { "qsgd:levels=4,bucket=5", P2P_UNBIASED | P2P_RANDOM, 0.078125, NAN, NAN },
-        { "qsgd:norm=inf,round=near,levels=2", P2P_CONTRACTIVE | P2P_MAX_NORM, NAN, 16.0 / 35, NAN },
-        { "qsgd:round=floor", 0, NAN, NAN, NAN },
-        { "qinf:bits=2", P2P_UNBIASED | P2P_RANDOM | P2P_MAX_NORM, 1.25, NAN, NAN },
-        { "binary", P2P_ABSOLUTE | P2P_ADDITIVE | P2P_REDUCIBLE, NAN, NAN, 5 },
-        { "levels:bits=2", P2P_ABSOLUTE | P2P_ADDITIVE | P2P_REDUCIBLE, NAN, NAN, 1.25 },
-        { "topk:k=5+sign", P2P_CONTRACTIVE | P2P_SPARSE, NAN, 0.05, NAN },
-        { "topk:k=5+qsgd:levels=4", P2P_CONTRACTIVE | P2P_SPARSE | P2P_RANDOM, NAN, 0.25 * (1 - 5 / 64.0), NAN },
-        { "topk:k=5+qsgd:levels=1", P2P_SPARSE | P2P_RANDOM, NAN, NAN, NAN },
-        { "randk:k=5+qsgd:levels=4", P2P_UNBIASED | P2P_SPARSE | P2P_RANDOM | P2P_SHARED, 4 * (1 + 5 / 64.0) - 1, NAN,
+        { "sign:norm=none", P2P_COMPRESSOR_ADDITIVE | P2P_COMPRESSOR_REDUCIBLE, NAN, NAN, NAN },
+        { "qsgd:levels=1", P2P_COMPRESSOR_UNBIASED | P2P_COMPRESSOR_RANDOM, 4.4721359549995796, NAN, NAN },
+        { "qsgd:levels=4,bucket=5", P2P_COMPRESSOR_UNBIASED | P2P_COMPRESSOR_RANDOM, 0.078125, NAN, NAN },
+        { "qsgd:norm=inf,round=near,levels=2", P2P_COMPRESSOR_CONTRACTIVE | P2P_COMPRESSOR_MAX_NORM, NAN, 16.0 / 35,
           NAN },
-        { "scaled(randk:k=5)", P2P_CONTRACTIVE | P2P_SPARSE | P2P_RANDOM | P2P_SHARED, NAN, 0.25, NAN },
-        { "scaled(randk:k=5,a=0.125)", P2P_CONTRACTIVE | P2P_SPARSE | P2P_RANDOM | P2P_SHARED, NAN, 0.1875, NAN },
-        { "scaled(randk:k=5,a=0.6)", P2P_SPARSE | P2P_RANDOM | P2P_SHARED, NAN, NAN, NAN },
-        { "scaled(topk:k=5+qsgd:levels=1)", P2P_CONTRACTIVE | P2P_SPARSE | P2P_RANDOM, NAN, 0.25 / 2.25, NAN },
-        { "ef14(topk:k=5)", P2P_STATEFUL | P2P_SPARSE, NAN, 0.25, NAN },
-        { "ef21(qinf:bits=2)", P2P_STATEFUL | P2P_TRACKED | P2P_RANDOM, 1.25, NAN, NAN },
+        { "qsgd:round=floor", 0, NAN, NAN, NAN },
+        { "qinf:bits=2", P2P_COMPRESSOR_UNBIASED | P2P_COMPRESSOR_RANDOM | P2P_COMPRESSOR_MAX_NORM, 1.25, NAN, NAN },
+        { "binary", P2P_COMPRESSOR_ABSOLUTE | P2P_COMPRESSOR_ADDITIVE | P2P_COMPRESSOR_REDUCIBLE, NAN, NAN, 5 },
+        { "levels:bits=2", P2P_COMPRESSOR_ABSOLUTE | P2P_COMPRESSOR_ADDITIVE | P2P_COMPRESSOR_REDUCIBLE, NAN, NAN,
+          1.25 },
+        { "topk:k=5+sign", P2P_COMPRESSOR_CONTRACTIVE | P2P_COMPRESSOR_SPARSE, NAN, 0.05, NAN },
+        { "topk:k=5+qsgd:levels=4", P2P_COMPRESSOR_CONTRACTIVE | P2P_COMPRESSOR_SPARSE | P2P_COMPRESSOR_RANDOM, NAN,
+          0.25 * (1 - 5 / 64.0), NAN },
+        { "topk:k=5+qsgd:levels=1", P2P_COMPRESSOR_SPARSE | P2P_COMPRESSOR_RANDOM, NAN, NAN, NAN },
+        { "randk:k=5+qsgd:levels=4",
+          P2P_COMPRESSOR_UNBIASED | P2P_COMPRESSOR_SPARSE | P2P_COMPRESSOR_RANDOM | P2P_COMPRESSOR_SHARED,
+          4 * (1 + 5 / 64.0) - 1, NAN, NAN },
+        { "scaled(randk:k=5)",
+          P2P_COMPRESSOR_CONTRACTIVE | P2P_COMPRESSOR_SPARSE | P2P_COMPRESSOR_RANDOM | P2P_COMPRESSOR_SHARED, NAN,
+          0.25, NAN },
+        { "scaled(randk:k=5,a=0.125)",
+          P2P_COMPRESSOR_CONTRACTIVE | P2P_COMPRESSOR_SPARSE | P2P_COMPRESSOR_RANDOM | P2P_COMPRESSOR_SHARED, NAN,
+          0.1875, NAN },
+        { "scaled(randk:k=5,a=0.6)", P2P_COMPRESSOR_SPARSE | P2P_COMPRESSOR_RANDOM | P2P_COMPRESSOR_SHARED, NAN, NAN,
+          NAN },
+        { "scaled(topk:k=5+qsgd:levels=1)",
+          P2P_COMPRESSOR_CONTRACTIVE | P2P_COMPRESSOR_SPARSE | P2P_COMPRESSOR_RANDOM, NAN, 0.25 / 2.25, NAN },
+        { "ef14(topk:k=5)", P2P_COMPRESSOR_STATEFUL | P2P_COMPRESSOR_SPARSE, NAN, 0.25, NAN },
+        { "ef21(qinf:bits=2)", P2P_COMPRESSOR_STATEFUL | P2P_COMPRESSOR_TRACKED | P2P_COMPRESSOR_RANDOM, 1.25, NAN,
+          NAN },
     };
     p2p_compressor *c = open_spec(cases[_i].spec, D, P2P_F64);
     const p2p_compressor_constants *k = p2p_compressor_constants_of(c);
@@ -130,14 +147,15 @@ static const struct {
 };
 
 /*
- * P2P_CORRELATED means that all nodes drop the same entries, so that their errors do not average out. A wrapper
+ * P2P_COMPRESSOR_CORRELATED means that all nodes drop the same entries, so that their errors do not average out. A wrapper
  * inherits it. In induced(A,B), B compresses the error of A, so only B matters.
  */
 START_TEST(common_errors_are_inherited)
 {
     p2p_compressor *c = open_spec(correlations[_i].spec, D, P2P_F64);
 
-    ck_assert_int_eq((p2p_compressor_constants_of(c)->traits & P2P_CORRELATED) != 0, correlations[_i].correlated);
+    ck_assert_int_eq((p2p_compressor_constants_of(c)->traits & P2P_COMPRESSOR_CORRELATED) != 0,
+                     correlations[_i].correlated);
     p2p_compressor_destroy(&c);
 }
 END_TEST
@@ -344,7 +362,7 @@ START_TEST(a_scale_of_the_round_is_checked)
     static const double bad[] = { 0, -1, NAN, INFINITY, 1e-320 };
     static const char *const specs[] = { "binary", "levels", "sign:norm=none" };
     p2p_compressor *c = open_spec(specs[_i % 3], D, P2P_F64);
-    p2p_env wrong = env;
+    p2p_message_context wrong = env;
     size_t len;
 
     draw(5);
@@ -360,14 +378,14 @@ END_TEST
 START_TEST(layers_are_matrices)
 {
     static const char *const specs[] = { "layers(lowrank:rank=1,sizes=10x4/60)", "lowrank:rank=1,rows=10" };
-    p2p_env env = { .seed = 1, .node = 0, .round = 0, .slot = 0, .scale = 1 };
+    p2p_message_context env = { .seed = 1, .node = 0, .round = 0, .slot = 0, .scale = 1 };
     double x[100], y[2][100];
     uint8_t bytes[4096];
     p2p_random r = p2p_random_open(1, 0, 0, 0);
 
     p2p_random_normal(&r, 100, x);
     for (size_t i = 0; i < 2; i++) {
-        p2p_shape shape = { i == 0 ? 100 : 40, P2P_F64, 1 };
+        p2p_vector_shape shape = { i == 0 ? 100 : 40, P2P_F64, 1 };
         p2p_compressor *c;
         size_t len;
 

@@ -7,7 +7,7 @@
 
 #include <p2popt/internal/compressor_frames.h>
 
-static const p2p_shape shape = { 100, P2P_F64, 4 };
+static const p2p_vector_shape shape = { 100, P2P_F64, 4 };
 
 START_TEST(canonical_texts)
 {
@@ -65,7 +65,7 @@ START_TEST(layers_without_sizes_get_them)
     static float entries[DIM];
     static uint8_t message[1 << 16];
     const p2p_vec x = { entries, DIM, P2P_F32 };
-    const p2p_env env = { .scale = 1 };
+    const p2p_message_context env = { .scale = 1 };
     p2p_layer layer[LAYERS];
     p2p_compressor *c;
     size_t len;
@@ -74,8 +74,8 @@ START_TEST(layers_without_sizes_get_them)
         layer[i] = (p2p_layer){ .name = "block.weight", .rows = 4, .cols = 5, .offset = 12 * i, .flags = 0 };
         layer[i + 1] = (p2p_layer){ .name = "block.bias", .rows = 4, .cols = 1, .offset = 12 * i + 20, .flags = 0 };
     }
-    ck_ok(
-        p2pi_compressor_layered(&c, cases[_i].spec, &(p2p_shape){ DIM, P2P_F32, 1 }, (p2pi_layers){ layer, LAYERS }));
+    ck_ok(p2pi_compressor_layered(&c, cases[_i].spec, &(p2p_vector_shape){ DIM, P2P_F32, 1 },
+                                  (p2pi_layers){ layer, LAYERS }));
     p2p_vec_fill(x, 1);
     ck_ok(p2p_compressor_encode(c, p2p_view_of(x), &env, message, sizeof message, &len));
     ck_ok(p2p_compressor_decode(c, &env, message, len, x));
@@ -139,7 +139,7 @@ END_TEST
 
 START_TEST(shapes_are_checked)
 {
-    static const p2p_shape bad[] = {
+    static const p2p_vector_shape bad[] = {
         { 0, P2P_F64, 1 }, { (size_t)UINT32_MAX + 1, P2P_F64, 1 }, { 5, (p2p_dtype)7, 1 }, { 5, P2P_F64, 0 }
     };
     p2p_compressor *c = NULL;

@@ -12,7 +12,7 @@ enum { D = 4 };
 enum { NO_FAULT, NO_BOUND, BAD_DELTA, BAD_TRAIT, TOO_LONG, EMPTY, FAILS, SHARED };
 
 static const double x[D] = { 3, -12, 1, 8 };
-static const p2p_shape shape = { D, P2P_F64, 1 };
+static const p2p_vector_shape shape = { D, P2P_F64, 1 };
 
 /* ---- the compressor "one" sends one random entry, times D. Its option `fault` is a value of the enum above */
 
@@ -32,12 +32,12 @@ place_of(p2p_compressor_call *call)
 }
 
 static p2p_status
-open_one(const void *param, const p2p_shape *of, size_t *bound, p2p_compressor_constants *k)
+open_one(const void *param, const p2p_vector_shape *of, size_t *bound, p2p_compressor_constants *k)
 {
     *bound = fault_of(param) == NO_BOUND ? 0 : sizeof(double);
     k->omega = (double)of->dim - 1;
     k->delta = fault_of(param) == BAD_DELTA ? 2 : NAN;
-    k->traits = fault_of(param) == BAD_TRAIT ? P2P_LINEAR : 0;
+    k->traits = fault_of(param) == BAD_TRAIT ? P2P_COMPRESSOR_LINEAR : 0;
     return P2P_OK;
 }
 
@@ -65,16 +65,16 @@ decode_one(p2p_compressor_call *call, const uint8_t *buf, size_t len, p2p_vec y)
 }
 
 static const p2p_option options[2] = { { "fault", P2P_OPT_INT, "0", "0", NULL, "a defect", 0 } };
-static const p2p_compressor_vt one = { .size = sizeof one,
-                                       .entry = { .name = "one",
-                                                  .help = "one entry",
-                                                  .source = NULL,
-                                                  .options = options,
-                                                  .param_size = sizeof(int64_t) },
-                                       .work_size = sizeof(size_t),
-                                       .open = open_one,
-                                       .encode = encode_one,
-                                       .decode = decode_one };
+static const p2p_compressor_definition one = { .size = sizeof one,
+                                               .entry = { .name = "one",
+                                                          .help = "one entry",
+                                                          .source = NULL,
+                                                          .options = options,
+                                                          .param_size = sizeof(int64_t) },
+                                               .work_size = sizeof(size_t),
+                                               .open = open_one,
+                                               .encode = encode_one,
+                                               .decode = decode_one };
 
 /* Ignores the status, because an earlier test of this process may already have registered the compressor. */
 static void
@@ -87,7 +87,7 @@ register_one(void)
 static p2p_status
 compress(const char *spec, uint32_t node, uint32_t round, double q[D])
 {
-    const p2p_env env = { .seed = 1, .node = node, .round = round, .slot = 0, .scale = 1 };
+    const p2p_message_context env = { .seed = 1, .node = node, .round = round, .slot = 0, .scale = 1 };
     p2p_compressor *c;
     uint8_t bytes[64];
     size_t len;
@@ -128,7 +128,7 @@ END_TEST
 
 START_TEST(a_defect_in_a_custom_compressor_is_an_error)
 {
-    p2p_compressor_vt table = one;
+    p2p_compressor_definition table = one;
     p2p_compressor *c;
     double q[D];
 
@@ -149,7 +149,7 @@ END_TEST
 /* Every length but 8 bytes is wrong, and the message of 8 bytes decodes to NaN. */
 START_TEST(an_invalid_message_changes_nothing)
 {
-    const p2p_env env = { .seed = 1, .node = 0, .round = 0, .slot = 0, .scale = 1 };
+    const p2p_message_context env = { .seed = 1, .node = 0, .round = 0, .slot = 0, .scale = 1 };
     const double bad[2] = { NAN, 0 };
     double y[D];
     p2p_compressor *c;

@@ -73,7 +73,7 @@ START_TEST(choices_are_of_layers_that_there_are)
                                               { "x=sign", "layers from 0 to 1" },
                                               { "0=ef14(sign)", "put the memory outside" },
                                               { "0=sing", "sing" } };
-    const p2p_shape shape = { 100, P2P_F64, 1 };
+    const p2p_vector_shape shape = { 100, P2P_F64, 1 };
     char spec[128];
     p2p_compressor *c;
 
@@ -85,7 +85,7 @@ END_TEST
 
 START_TEST(each_layer_has_a_codec)
 {
-    const p2p_shape shape = { 50, P2P_F64, 1 };
+    const p2p_vector_shape shape = { 50, P2P_F64, 1 };
     p2pi_arena *arena;
     p2pi_codec *c;
 
@@ -115,7 +115,7 @@ START_TEST(layers_are_independent_without_counts_and_own_sizes)
                   { "layers(sign,fuse=50)", 0 },
                   { "layers(sign,others=(1=identity))", 0 },
                   { "sign", 0 } };
-    const p2p_shape shape = { 50, P2P_F64, 1 };
+    const p2p_vector_shape shape = { 50, P2P_F64, 1 };
     p2pi_arena *arena;
     p2pi_codec *c;
 
@@ -131,8 +131,8 @@ START_TEST(a_count_in_a_spec_is_of_the_whole_vector)
 {
     static const char *const specs[] = { "layers(topk:k=7,sizes=50/50)", "layers(scaled(topk:k=7+qinf),sizes=50/50)",
                                          "layers(topk:k=50%,sizes=2/98,others=(1=topk:k=6))" };
-    const p2p_shape shape = { 100, P2P_F64, 1 };
-    const p2p_env env = { .seed = 1, .node = 0, .round = 0, .slot = 0, .scale = 1 };
+    const p2p_vector_shape shape = { 100, P2P_F64, 1 };
+    const p2p_message_context env = { .seed = 1, .node = 0, .round = 0, .slot = 0, .scale = 1 };
     double x[100], y[100];
     uint8_t bytes[4096];
     size_t len, kept = 0;

@@ -9,7 +9,7 @@
 
 enum { D = 1000, INDEX_BITS = 10, NODES = 8, CAP = 1 << 16, OF_VECTOR = -1 };
 
-static const p2p_env env = { .seed = 11, .node = 3, .round = 5, .slot = 0, .scale = 5 };
+static const p2p_message_context env = { .seed = 11, .node = 3, .round = 5, .slot = 0, .scale = 5 };
 
 /* The contents of a message after its first byte, which holds the flags. A symbol is a quantised entry. */
 typedef struct {
@@ -105,7 +105,7 @@ expected(const cost *c, size_t decoded)
 START_TEST(messages_cost_what_the_formula_says)
 {
     const cost *c = &costs[_i];
-    const p2p_shape shape = { D, P2P_F32, NODES };
+    const p2p_vector_shape shape = { D, P2P_F32, NODES };
     p2p_compressor *compressor;
     size_t len, decoded = 0;
 
@@ -126,7 +126,7 @@ END_TEST
  */
 START_TEST(one_per_cent_of_a_million)
 {
-    const p2p_shape shape = { MILLION, P2P_F32, 1 };
+    const p2p_vector_shape shape = { MILLION, P2P_F32, 1 };
     p2p_compressor *compressor;
     uint8_t *message;
     size_t len, bound;
@@ -145,7 +145,7 @@ END_TEST
 START_TEST(an_empty_support_counts_one_norm)
 {
     static const char *const specs[] = { "threshold+terngrad", "threshold+qsgd", "bernoulli+spherical:norms=real" };
-    const p2p_shape shape = { D, P2P_F32, 1 };
+    const p2p_vector_shape shape = { D, P2P_F32, 1 };
     p2p_compressor *compressor;
     size_t len;
 

@@ -72,8 +72,8 @@ static const struct {
 static void
 check_case(const char *spec, int written, p2p_dtype type, const void *data)
 {
-    p2p_shape shape = { D, type, 1 };
-    p2p_env env = { .seed = 2, .node = 1, .round = 7, .scale = 4 };
+    p2p_vector_shape shape = { D, type, 1 };
+    p2p_message_context env = { .seed = 2, .node = 1, .round = 7, .scale = 4 };
     p2pi_pipeline_content m;
     p2pi_arena *arena;
     p2pi_codec *c;
@@ -121,8 +121,8 @@ START_TEST(an_echo_decodes_as_its_message)
 {
     static const char *const specs[] = { "qinf:bits=4", "qsgd:levels=8", "topk:k=30%+qinf:bits=4" };
     static double wanted[D], found[D];
-    const p2p_shape shape = { D, P2P_F64, 1 };
-    const p2p_env env = { .seed = 2, .node = 1, .round = 7 };
+    const p2p_vector_shape shape = { D, P2P_F64, 1 };
+    const p2p_message_context env = { .seed = 2, .node = 1, .round = 7 };
     p2p_compressor *c;
     p2pi_arena *arena;
     p2pi_echo echo;

@@ -37,8 +37,8 @@ column_norm(const double *m, size_t cols, size_t j)
 static void
 prune(const char *spec, int known)
 {
-    const p2p_shape shape = { OUT * IN, P2P_F64, 1 };
-    const p2p_env env = { .seed = 1, .node = 0, .round = 0, .slot = 0, .scale = 1 };
+    const p2p_vector_shape shape = { OUT * IN, P2P_F64, 1 };
+    const p2p_message_context env = { .seed = 1, .node = 0, .round = 0, .slot = 0, .scale = 1 };
     const char *name;
     p2p_vec a, c;
     p2p_compressor *compressor;

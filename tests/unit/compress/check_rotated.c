@@ -17,14 +17,14 @@ open_spec(const char *spec, size_t dim)
 {
     p2p_compressor *c;
 
-    ck_ok(p2p_compressor_new(&c, spec, &(p2p_shape){ dim, P2P_F64, 1 }));
+    ck_ok(p2p_compressor_new(&c, spec, &(p2p_vector_shape){ dim, P2P_F64, 1 }));
     return c;
 }
 
 static void
 compress(p2p_compressor *c, uint32_t round, p2p_view x, p2p_vec q)
 {
-    const p2p_env env = { .seed = 1, .node = 0, .round = round, .slot = 0, .scale = 1 };
+    const p2p_message_context env = { .seed = 1, .node = 0, .round = round, .slot = 0, .scale = 1 };
 
     ck_ok(p2p_compressor_encode(c, x, &env, bytes, CAP, &len));
     ck_ok(p2p_compressor_decode(c, &env, bytes, len, q));
@@ -81,7 +81,7 @@ END_TEST
 START_TEST(the_factor_is_the_upper_half_of_a_little_endian_double)
 {
     static const uint8_t three[] = { 0x00, 0x00, 0x08, 0x40 }, high_bytes[] = { 0xc0, 0x7f };
-    const p2p_env env = { .seed = 1, .node = 0, .round = 0, .slot = 0, .scale = 1 };
+    const p2p_message_context env = { .seed = 1, .node = 0, .round = 0, .slot = 0, .scale = 1 };
     const double x = -3;
     double q;
     p2p_compressor *c = open_spec("rotated(sign)", 1);
@@ -102,12 +102,12 @@ START_TEST(only_an_unbiased_compressor_passes_on_its_class)
 {
     p2p_compressor *unbiased = open_spec("rotated(randk:k=25%)", D), *biased = open_spec("rotated(topk:k=25%)", D);
 
-    ck_assert_uint_eq(p2p_compressor_constants_of(unbiased)->traits, P2P_UNBIASED | P2P_RANDOM);
+    ck_assert_uint_eq(p2p_compressor_constants_of(unbiased)->traits, P2P_COMPRESSOR_UNBIASED | P2P_COMPRESSOR_RANDOM);
     ck_assert_double_eq_tol(p2p_compressor_constants_of(unbiased)->omega, 3, 1e-12);
-    ck_assert_uint_eq(p2p_compressor_constants_of(biased)->traits, P2P_RANDOM);
+    ck_assert_uint_eq(p2p_compressor_constants_of(biased)->traits, P2P_COMPRESSOR_RANDOM);
     p2p_compressor_destroy(&unbiased);
     p2p_compressor_destroy(&biased);
-    ck_fails(p2p_compressor_new(&biased, "rotated(ef14(sign))", &(p2p_shape){ D, P2P_F64, 1 }), P2P_EINVAL,
+    ck_fails(p2p_compressor_new(&biased, "rotated(ef14(sign))", &(p2p_vector_shape){ D, P2P_F64, 1 }), P2P_EINVAL,
              "cannot wrap a compressor with memory");
 }
 END_TEST

@@ -13,12 +13,12 @@ static const double x[D] = { 3, -12, 1, 8, -5, 7, -10, 2, 9, -4, 6, 11 };
 static void
 compress(uint32_t round, const double *v, double *q)
 {
-    const p2p_env env = { .seed = 1, .node = 0, .round = round, .slot = 0, .scale = 1 };
+    const p2p_message_context env = { .seed = 1, .node = 0, .round = round, .slot = 0, .scale = 1 };
     p2p_compressor *c;
     uint8_t bytes[256];
     size_t len;
 
-    ck_ok(p2p_compressor_new(&c, "rtopk:k=2,ratio=2.5", &(p2p_shape){ D, P2P_F64, 1 }));
+    ck_ok(p2p_compressor_new(&c, "rtopk:k=2,ratio=2.5", &(p2p_vector_shape){ D, P2P_F64, 1 }));
     ck_ok(p2p_compressor_encode(c, (p2p_view){ v, D, P2P_F64 }, &env, bytes, sizeof bytes, &len));
     ck_ok(p2p_compressor_decode(c, &env, bytes, len, (p2p_vec){ q, D, P2P_F64 }));
     p2p_compressor_destroy(&c);

@@ -14,7 +14,7 @@
 
 enum { D = 40037 };
 
-static const p2p_env env = { .seed = 3, .scale = 1 };
+static const p2p_message_context env = { .seed = 3, .scale = 1 };
 static double normal[D], input[D], results[2][D];
 static uint8_t message[32 * D];
 
@@ -38,7 +38,7 @@ round_trip(const char *spec, p2p_vec x, double *result)
     p2p_status st;
     size_t len;
 
-    ck_ok(p2p_compressor_new(&c, spec, &(p2p_shape){ D, x.type, 1 }));
+    ck_ok(p2p_compressor_new(&c, spec, &(p2p_vector_shape){ D, x.type, 1 }));
     if ((st = p2p_compressor_encode(c, p2p_view_of(x), &env, message, sizeof message, &len)) == P2P_OK) {
         ck_ok(p2p_compressor_decode(c, &env, message, len, y));
         ck_ok(p2p_compressor_axpy(c, &env, message, len, 1, 0.3, y));
@@ -147,7 +147,7 @@ START_TEST(a_sample_gives_the_error_of_a_long_vector)
     p2p_compressor *c;
     double error;
 
-    ck_ok(p2p_compressor_new(&c, cases[_i].spec, &(p2p_shape){ LONG, P2P_F32, 1 }));
+    ck_ok(p2p_compressor_new(&c, cases[_i].spec, &(p2p_vector_shape){ LONG, P2P_F32, 1 }));
     ck_ok(p2pi_measured_error(p2pi_compressor_codec(c), &error));
     ck_assert_double_eq_tol(error / cases[_i].error, 1, 0.03);
     p2p_compressor_destroy(&c);
@@ -167,7 +167,7 @@ START_TEST(an_unlucky_draw_does_not_count)
     p2p_compressor *c;
     double error;
 
-    ck_ok(p2p_compressor_new(&c, cases[_i].spec, &(p2p_shape){ 5000, P2P_F32, 1 }));
+    ck_ok(p2p_compressor_new(&c, cases[_i].spec, &(p2p_vector_shape){ 5000, P2P_F32, 1 }));
     ck_ok(p2pi_measured_error(p2pi_compressor_codec(c), &error));
     ck_assert_double_eq_tol(error / cases[_i].error, 1, 0.3);
     p2p_compressor_destroy(&c);
@@ -185,7 +185,7 @@ START_TEST(powersgd_works_at_both_ends_of_the_range_of_floats)
     size_t len;
 
     p2p_vec_fill(x, _i ? 1e30 : 1e-30);
-    ck_ok(p2p_compressor_new(&c, "powersgd:rank=1", &(p2p_shape){ 400, P2P_F32, 1 }));
+    ck_ok(p2p_compressor_new(&c, "powersgd:rank=1", &(p2p_vector_shape){ 400, P2P_F32, 1 }));
     for (int round = 0; round < 2; round++)
         ck_ok(p2p_compressor_encode(c, p2p_view_of(x), &env, message, sizeof message, &len));
     ck_ok(p2p_compressor_decode(c, &env, message, len, y));

@@ -247,7 +247,7 @@ START_TEST(maxnorm_has_equal_fields_in_floats_and_doubles)
     double f64[N];
 
     for (uint32_t round = 0; round < 200; round++) {
-        const p2p_env env = { .round = round };
+        const p2p_message_context env = { .round = round };
 
         draw(round);
         p2pi_draw_dither_words(&env, 0, 24, 0, N, dither);

@@ -16,7 +16,7 @@ enum { D = 20000 };
 
 static double x[D], y[D];
 static uint8_t bytes[1 << 20];
-static const p2p_env env = { .seed = 5, .node = 0, .round = 0, .slot = 0, .scale = 1 };
+static const p2p_message_context env = { .seed = 5, .node = 0, .round = 0, .slot = 0, .scale = 1 };
 
 static void
 draw(size_t n, double scale)
@@ -30,9 +30,9 @@ draw(size_t n, double scale)
 
 /* Encode and decode x; returns bits as papers count them. */
 static double
-pass(const char *spec, size_t n, const p2p_env *e, size_t *len)
+pass(const char *spec, size_t n, const p2p_message_context *e, size_t *len)
 {
-    const p2p_shape shape = { n, P2P_F64, 1 };
+    const p2p_vector_shape shape = { n, P2P_F64, 1 };
     p2p_compressor *c;
     double bits;
 
@@ -135,7 +135,7 @@ END_TEST
 /* The encoder checks only the large entries. */
 START_TEST(fastsgd_refuses_entries_that_are_not_finite)
 {
-    const p2p_shape shape = { D, P2P_F64, 1 };
+    const p2p_vector_shape shape = { D, P2P_F64, 1 };
     p2p_compressor *c;
     size_t len;
 
@@ -180,7 +180,7 @@ crosstalk(unsigned ratio, uint32_t nodes)
     snprintf(spec, sizeof spec, "hdc:rows=12,ratio=%u", ratio);
     memset(sum, 0, sizeof sum);
     for (uint32_t node = 0; node < nodes; node++) {
-        p2p_env e = { .seed = 5, .node = node, .round = node, .slot = 0, .scale = 1 };
+        p2p_message_context e = { .seed = 5, .node = node, .round = node, .slot = 0, .scale = 1 };
         size_t len;
 
         pass(spec, 12 * 1500, &e, &len);
@@ -281,7 +281,7 @@ START_TEST(an_lhc_message_is_what_was_kept)
 
     draw(D, 1);
     for (uint32_t seed = 0; seed < 20; seed++) {
-        const p2p_env e = { .seed = seed, .node = 0, .round = 0, .slot = 0, .scale = 1 };
+        const p2p_message_context e = { .seed = seed, .node = 0, .round = 0, .slot = 0, .scale = 1 };
 
         snprintf(spec, sizeof spec, "topk:k=%zu", counts[_i]);
         pass(spec, D, &e, &len);
@@ -318,13 +318,13 @@ START_TEST(a_fitted_law_is_nearly_as_short_as_a_table)
 
     draw_spikes();
     pass("round:step=2.75,limit=31,code=huffman", D,
-         &(p2p_env){ .seed = 5, .node = 0, .round = 0, .slot = 0, .scale = 1 }, &table);
+         &(p2p_message_context){ .seed = 5, .node = 0, .round = 0, .slot = 0, .scale = 1 }, &table);
     pass("round:step=2.75,limit=31,code=gennorm", D,
-         &(p2p_env){ .seed = 5, .node = 0, .round = 0, .slot = 0, .scale = 1 }, &fitted);
+         &(p2p_message_context){ .seed = 5, .node = 0, .round = 0, .slot = 0, .scale = 1 }, &fitted);
     pass("round:step=2.75,limit=31,code=laplace", D,
-         &(p2p_env){ .seed = 5, .node = 0, .round = 0, .slot = 0, .scale = 1 }, &laplace);
+         &(p2p_message_context){ .seed = 5, .node = 0, .round = 0, .slot = 0, .scale = 1 }, &laplace);
     pass("round:step=2.75,limit=31,code=normal", D,
-         &(p2p_env){ .seed = 5, .node = 0, .round = 0, .slot = 0, .scale = 1 }, &normal);
+         &(p2p_message_context){ .seed = 5, .node = 0, .round = 0, .slot = 0, .scale = 1 }, &normal);
     ck_assert_double_le(8.0 * (double)fitted / D, 8.0 * (double)table / D + 0.03);
     ck_assert_uint_lt(fitted, laplace);
     ck_assert_uint_lt(laplace, normal);
@@ -396,7 +396,7 @@ START_TEST(sidco_keeps_the_wanted_count_of_heavy_tails)
     draw_spikes();
     pass("sidco:k=200,dist=exp", D, &env, &len);
     of_exp = count_error(200);
-    ck_ok(p2p_compressor_new(&c, "sidco:k=200", &(p2p_shape){ D, P2P_F64, 1 }));
+    ck_ok(p2p_compressor_new(&c, "sidco:k=200", &(p2p_vector_shape){ D, P2P_F64, 1 }));
     for (int message = 0; message < 20; message++) {
         ck_ok(p2p_compressor_encode(c, (p2p_view){ x, D, P2P_F64 }, &env, bytes, sizeof bytes, &len));
         ck_ok(p2p_compressor_decode(c, &env, bytes, len, (p2p_vec){ y, D, P2P_F64 }));

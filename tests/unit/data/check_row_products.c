@@ -90,7 +90,7 @@ START_TEST(softmax_is_the_mean_over_its_rows)
     p2p_data *data;
 
     ck_ok(p2p_data_from_sparse(&data, ROWS, COLS, starts, columns, values, labels));
-    ck_ok(p2p_problem_new(&problem, "softmax:intercept=yes", data, P2P_F64, 0, 1, 0));
+    ck_ok(p2p_problem_new_builtin(&problem, "softmax:intercept=yes", data, P2P_F64, 0, 1, 0));
     for (int pass = 0; pass < 2; pass++)
         ck_ok(p2p_problem_grad(problem, at, NULL, 0, (p2p_vec){ whole, DIM, P2P_F64 }));
     ck_ok(p2p_problem_value(problem, at, NULL, 0, &value));
@@ -118,7 +118,7 @@ START_TEST(wide_hessians_agree_with_their_products)
     p2p_data *data;
 
     ck_ok(p2p_data_from_dense(&data, FEW, WIDE, values, labels));
-    ck_ok(p2p_problem_new(&problem, specs[_i], data, P2P_F64, 0, 1, 0));
+    ck_ok(p2p_problem_new_builtin(&problem, specs[_i], data, P2P_F64, 0, 1, 0));
     const size_t dim = p2p_problem_dim(problem);
     const p2p_view at = { x, dim, P2P_F64 };
 

@@ -307,9 +307,10 @@ START_TEST(own_labels_count_from_zero)
     write_text("x.svm", "1 1:1\n2 2:4\n1 1:5\n");
     ck_ok(p2p_data_read(&data, "x.svm", &own));
     if (cases[_i].message == NULL)
-        ck_ok(p2p_problem_new(&problem, cases[_i].problem, data, P2P_F64, 2, 3, 1));
+        ck_ok(p2p_problem_new_builtin(&problem, cases[_i].problem, data, P2P_F64, 2, 3, 1));
     else
-        ck_fails(p2p_problem_new(&problem, cases[_i].problem, data, P2P_F64, 2, 3, 1), P2P_EINVAL, cases[_i].message);
+        ck_fails(p2p_problem_new_builtin(&problem, cases[_i].problem, data, P2P_F64, 2, 3, 1), P2P_EINVAL,
+                 cases[_i].message);
     p2p_problem_destroy(&problem);
     p2p_data_destroy(&data);
 }
@@ -317,7 +318,7 @@ END_TEST
 
 /*
  * The application builds the problem from a private file (the rule "own"). The run could reveal its records, so the
- * node must refuse to start until the site consents with allow_unmasked.
+ * node must refuse to start until the site consents with allow_disclosure.
  */
 START_TEST(a_user_defined_problem_requires_consent)
 {
@@ -328,14 +329,14 @@ START_TEST(a_user_defined_problem_requires_consent)
 
     write_text("f", "1,2\n3,5\n");
     ck_ok(p2p_data_read(&data, "csv:f", &shard));
-    ck_ok(p2p_problem_new(&config.problem, "ridge:lambda=1", data, P2P_F64, 0, 2, 0));
+    ck_ok(p2p_problem_new_builtin(&config.problem, "ridge:lambda=1", data, P2P_F64, 0, 2, 0));
     ck_ok(p2p_swarm_new(&config.swarm));
     ck_ok(p2p_swarm_set(config.swarm, "security", "none"));
     ck_ok(p2p_swarm_set(config.swarm, "method", "dgd"));
     ck_ok(p2p_swarm_add(config.swarm, "ipc://a", NULL));
     ck_ok(p2p_swarm_add(config.swarm, "ipc://b", NULL));
     ck_fails(p2p_node_new(&node, &config), P2P_EINVAL, "may be able to reconstruct individual records");
-    config.table = &(p2p_table_config){ .size = sizeof(p2p_table_config), .allow_unmasked = 1 };
+    config.data = &(p2p_data_config){ .size = sizeof(p2p_data_config), .allow_disclosure = 1 };
     ck_ok(p2p_node_new(&node, &config));
     p2p_node_destroy(&node);
     p2p_swarm_destroy(&config.swarm);
@@ -350,8 +351,8 @@ END_TEST
  */
 START_TEST(a_shared_file_requires_consent_if_a_configuration_names_it)
 {
-    p2p_table_config table = { .size = sizeof table };
-    p2p_node_config config = { .size = sizeof config, .table = &table };
+    p2p_data_config table = { .size = sizeof table };
+    p2p_node_config config = { .size = sizeof config, .data = &table };
     p2p_node *node;
     char *text;
 
@@ -372,7 +373,7 @@ START_TEST(a_shared_file_requires_consent_if_a_configuration_names_it)
     ck_fails(p2p_node_new(&node, &config), P2P_EINVAL, "has 2 rows");
     table.limits = "none";
     ck_fails(p2p_node_new(&node, &config), P2P_EINVAL, "treats the file as private");
-    table.allow_unmasked = 1;
+    table.allow_disclosure = 1;
     ck_ok(p2p_node_new(&node, &config));
     p2p_node_destroy(&node);
     p2p_swarm_destroy(&config.swarm);

@@ -157,7 +157,7 @@ START_TEST(a_regression_refuses_text_labels)
     p2p_data *data = read_data(write_table("", "price,town\n1.5,Ulm\n2.5,Hof\n"));
     p2p_problem *problem;
 
-    ck_fails(p2p_problem_new(&problem, "ridge", data, P2P_F64, 0, 1, 1), P2P_EINVAL, "the labels are text");
+    ck_fails(p2p_problem_new_builtin(&problem, "ridge", data, P2P_F64, 0, 1, 1), P2P_EINVAL, "the labels are text");
     p2p_data_destroy(&data);
 }
 END_TEST

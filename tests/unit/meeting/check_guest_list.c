@@ -9,8 +9,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-static const p2p_meeting meeting = { .lifetime = 100 };
-static p2p_card cards[3];
+static const p2p_invitation_config meeting = { .lifetime = 100 };
+static p2p_peer cards[3];
 static p2pi_guest_list list;
 
 static void
@@ -18,7 +18,7 @@ open_list(void)
 {
     memset(cards, 0, sizeof cards);
     cards[0] =
-        (p2p_card){ .name = "site", .endpoint = "tcp://inviter:1", .public_key = "inviter", .signing_key = "" };
+        (p2p_peer){ .name = "site", .endpoint = "tcp://inviter:1", .public_key = "inviter", .signing_key = "" };
     list = (p2pi_guest_list){ .meeting = &meeting, .cards = cards, .nodes = 3 };
     ck_ok(p2pi_guest_list_open(&list));
 }

@@ -23,7 +23,7 @@ enum { GUESTS_MAX = 4 };
 typedef struct {
     pthread_t thread;
     p2p_identity identity;
-    p2p_meeting meeting;
+    p2p_invitation_config meeting;
     char ticket[P2PI_TICKET_TEXT], log[4096], error[1024], seeds[16];
     int declines, poses;
     p2p_swarm *swarm;
@@ -63,12 +63,12 @@ static void
 prepare(site *self, const char *name)
 {
     ck_ok(p2p_identity_new(&self->identity));
-    self->meeting = (p2p_meeting){ .size = sizeof self->meeting,
-                                   .identity = &self->identity,
-                                   .name = name,
-                                   .agree = agree,
-                                   .on_log = keep_line,
-                                   .user = self };
+    self->meeting = (p2p_invitation_config){ .size = sizeof self->meeting,
+                                             .identity = &self->identity,
+                                             .name = name,
+                                             .agree = agree,
+                                             .on_log = keep_line,
+                                             .user = self };
 }
 
 /* The guest shows a card with the key of another site. */
@@ -77,7 +77,7 @@ pose(site *self)
 {
     p2pi_ticket ticket;
     p2pi_visit visit = { .meeting = &self->meeting, .ticket = &ticket };
-    p2p_card *cards;
+    p2p_peer *cards;
 
     p2pi_ticket_parse(&ticket, self->ticket);
     p2pi_card_make(&visit.card, "victim", "nat", &guests[GUESTS_MAX - 1].identity);
@@ -173,7 +173,7 @@ START_TEST(all_sites_get_one_description)
 END_TEST
 
 static p2p_status
-refuse_a(void *user, const p2p_card *guest, const char *code, int again)
+refuse_a(void *user, const p2p_peer *guest, const char *code, int again)
 {
     (void)user;
     snprintf(shown_code, sizeof shown_code, "%s", code);
@@ -255,7 +255,7 @@ END_TEST
 typedef struct {
     pthread_t thread;
     p2p_identity identity;
-    p2p_card own, all[GUESTS_MAX];
+    p2p_peer own, all[GUESTS_MAX];
     char *note;
     p2pi_secret_meeting meeting;
     p2p_status status;
@@ -447,7 +447,7 @@ gather_with(hostile_launcher *launcher, size_t rank, p2p_identity *identity)
     launcher->calls = 0;
     ck_ok(p2p_swarm_new(&swarm));
     const p2p_status st =
-        p2p_swarm_gather(swarm, rank, 2, rank == 0 ? gather_as_attacker : gather_as_victim, &launch);
+        p2p_swarm_bootstrap_allgather(swarm, rank, 2, rank == 0 ? gather_as_attacker : gather_as_victim, &launch);
 
     *identity = launch.identity;
     if (launch.listen_fd > 0)

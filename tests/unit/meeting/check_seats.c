@@ -6,6 +6,7 @@
 #include "runner.h"
 
 #include <p2popt/internal/swarm_details.h>
+#include <p2popt/unstable/invitation.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,7 +16,7 @@ Suite *seats_suite(void);
 
 static p2p_identity holder, founder, guest;
 static p2p_swarm *signer, *member; /* the configurations of the admitting site and of another site */
-static p2p_card card;
+static p2p_peer card;
 
 static p2p_swarm *
 found(const p2p_identity *admitter)
@@ -74,8 +75,8 @@ START_TEST(only_the_admitting_key_signs)
     size_t seat;
 
     ck_assert_int_eq(p2p_swarm_fill_seat(signer, &founder, &card, &seat), P2P_EREFUSED);
-    ck_assert_int_eq(p2p_swarm_empty_seat(signer, &founder, 0), P2P_EREFUSED);
-    ck_assert_int_eq(p2p_swarm_empty_seat(signer, &holder, 0), P2P_EINVAL);
+    ck_assert_int_eq(p2p_swarm_remove_member(signer, &founder, 0), P2P_EREFUSED);
+    ck_assert_int_eq(p2p_swarm_remove_member(signer, &holder, 0), P2P_EINVAL);
     ck_assert_int_eq(take(seat_guest(signer, &holder).line), P2P_OK);
     ck_assert_str_eq(p2p_swarm_public_key(member, 2), guest.public_key);
     ck_assert_int_eq(p2p_swarm_fill_seat(signer, &holder, &card, &seat), P2P_EINVAL);
@@ -111,7 +112,7 @@ START_TEST(an_old_or_repeated_card_has_no_effect)
     const p2pi_seat old = seat_guest(signer, &holder);
     p2pi_seat removal;
 
-    ck_assert_int_eq(p2p_swarm_empty_seat(signer, &holder, 2), P2P_OK);
+    ck_assert_int_eq(p2p_swarm_remove_member(signer, &holder, 2), P2P_OK);
     removal = signer->cards[2];
     ck_assert_int_eq(take(removal.line), P2P_OK);
     ck_assert_int_eq(take(old.line), P2P_OK);
@@ -132,8 +133,8 @@ START_TEST(a_withheld_card_does_not_prevent_a_restart)
 
     ck_assert_int_eq(p2p_swarm_add_identity(signer, "tcp://10.0.0.3:1", &guest), P2P_OK);
     ck_assert_int_eq(p2p_swarm_add_identity(member, "tcp://10.0.0.3:1", &guest), P2P_OK);
-    ck_assert_int_eq(p2p_swarm_empty_seat(signer, &holder, 1), P2P_OK);
-    ck_assert_int_eq(p2p_swarm_empty_seat(signer, &holder, 2), P2P_OK);
+    ck_assert_int_eq(p2p_swarm_remove_member(signer, &holder, 1), P2P_OK);
+    ck_assert_int_eq(p2p_swarm_remove_member(signer, &holder, 2), P2P_OK);
     ck_assert_int_eq(p2pi_card_make(&card, "bonn", "tcp://10.0.0.3:1", &guest), P2P_OK);
     ck_assert_int_eq(p2p_swarm_fill_seat(signer, &holder, &card, &seat), P2P_OK);
     ck_assert_int_eq(take(signer->cards[seat].line), P2P_OK);
@@ -163,8 +164,8 @@ START_TEST(cards_outlast_a_restart)
     tear_down();
     ck_assert_int_eq(p2p_swarm_read(&signer, path), P2P_OK);
     ck_assert_str_eq(p2p_swarm_node_name(signer, 2), "bonn");
-    ck_assert_int_eq(p2p_swarm_empty_seat(signer, &holder, 2), P2P_OK);
-    ck_assert_int_eq(p2p_swarm_empty_seat(signer, &holder, 1), P2P_OK);
+    ck_assert_int_eq(p2p_swarm_remove_member(signer, &holder, 2), P2P_OK);
+    ck_assert_int_eq(p2p_swarm_remove_member(signer, &holder, 1), P2P_OK);
     ck_assert_int_eq(p2p_swarm_read(&member, path), P2P_OK);
     ck_assert_int_eq(take(old.line), P2P_OK);
     ck_assert_uint_eq(p2pi_seats_members(member), 1);

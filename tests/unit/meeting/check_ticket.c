@@ -114,7 +114,7 @@ static const char *const wrong_cards[] = {
 
 START_TEST(wrong_cards_are_refused)
 {
-    p2p_card card;
+    p2p_peer card;
 
     ck_fails(p2pi_card_parse(&card, wrong_cards[_i], strlen(wrong_cards[_i])), P2P_EPROTO, "peer record: ");
 }
@@ -124,7 +124,7 @@ static p2p_code
 code_of(const char *line, const char *key, const char *value)
 {
     p2p_swarm *swarm;
-    p2p_card card;
+    p2p_peer card;
     p2p_code code;
 
     ck_ok(p2p_swarm_new(&swarm));

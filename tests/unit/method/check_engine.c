@@ -357,8 +357,8 @@ START_TEST(minibatches_are_numbered_through)
     for (size_t i = 0; i < 12; i++)
         labels[i] = i % 3 ? 1 : -1;
     ck_ok(p2p_data_from_dense(&data, 12, 3, rows, labels));
-    ck_ok(p2p_problem_new(&problem, "logistic:lambda=0.1", data, P2P_F64, 0, 1, 0));
-    ck_ok(p2p_problem_new(&again, "logistic:lambda=0.1", data, P2P_F64, 0, 1, 0));
+    ck_ok(p2p_problem_new_builtin(&problem, "logistic:lambda=0.1", data, P2P_F64, 0, 1, 0));
+    ck_ok(p2p_problem_new_builtin(&again, "logistic:lambda=0.1", data, P2P_F64, 0, 1, 0));
     ck_ok(p2p_topology_new(&alone, "complete", NULL, 1, 0));
     ck_ok(p2p_topology_measure(alone, &figures));
     const p2pi_engine_config config = {
@@ -450,22 +450,23 @@ typedef struct {
 } plain_mean;
 
 static p2p_status
-plain_start(void *self, p2p_context *m)
+plain_start(void *self, p2p_method_context *m)
 {
-    return p2p_open(m, &((plain_mean *)self)->mix,
-                    &(p2p_collective_config){ .compressor = "identity", .flags = P2P_BY_RULE });
+    return p2p_collective_open(
+        m, &((plain_mean *)self)->mix,
+        &(p2p_collective_config){ .compressor = "identity", .flags = P2P_COLLECTIVE_AGGREGATED });
 }
 
 static p2p_status
-plain_send(void *self, p2p_context *m)
+plain_send(void *self, p2p_method_context *m)
 {
-    return p2p_send(m, ((plain_mean *)self)->mix, p2p_view_of(m->x));
+    return p2p_collective_send(m, ((plain_mean *)self)->mix, p2p_view_of(m->x));
 }
 
 static p2p_status
-plain_receive(void *self, p2p_context *m)
+plain_receive(void *self, p2p_method_context *m)
 {
-    return p2p_receive(m, ((plain_mean *)self)->mix, m->x);
+    return p2p_collective_receive(m, ((plain_mean *)self)->mix, m->x);
 }
 
 static const p2p_stage plain_stage = { .send = plain_send, .receive = plain_receive };
@@ -520,7 +521,7 @@ START_TEST(users_register_methods)
 END_TEST
 
 static p2p_view
-at_g(void *self, p2p_context *m)
+at_g(void *self, p2p_method_context *m)
 {
     (void)self;
     return p2p_view_of(m->g);

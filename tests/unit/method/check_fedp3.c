@@ -24,15 +24,18 @@ gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
 static void
 run(const char *topology, const char *method, double *x, double bits[2])
 {
-    const p2p_problem_vt table = {
-        .size = sizeof table, .layers = layers, .layer_count = 4, .grad = gradient, .smoothness = 1, .convexity = 1
-    };
+    const p2p_problem_definition table = { .size = sizeof table,
+                                           .layers = layers,
+                                           .layer_count = 4,
+                                           .gradient = gradient,
+                                           .smoothness = 1,
+                                           .strong_convexity = 1 };
     p2p_problem *problems[NODES];
     p2p_topology *graph;
     lockstep swarm;
 
     for (size_t i = 0; i < NODES; i++)
-        ck_ok(p2p_problem_callback(&problems[i], &table, NULL, P2P_F64));
+        ck_ok(p2p_problem_new_custom(&problems[i], &table, NULL, P2P_F64));
     ck_ok(p2p_topology_new(&graph, topology, NULL, NODES, 1));
     ck_ok(lockstep_new(&swarm, &(p2pi_engine_config){ .seed = 4, .topology = graph, .method = method }, problems,
                        NULL));

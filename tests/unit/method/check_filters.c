@@ -216,16 +216,16 @@ END_TEST
 enum { TWICE, SHORT, NOTHING, EARLY, OTHER, SAMPLE, LATE_OPEN, BOTH_WAYS, MIXED, LATE_SEND, NO_NAME, FLAG, MISTAKES };
 static const char *const complaints[MISTAKES] = { "has sent in this stage already",
                                                   "5 entries of f64: expected 6",
-                                                  "needs the flag P2P_OPTIONAL",
+                                                  "needs the flag P2P_COLLECTIVE_OPTIONAL",
                                                   "only `receive`",
-                                                  "p2p_use_other",
-                                                  "p2p_sample",
+                                                  "p2p_collective_use_compressor",
+                                                  "p2p_method_sample_participants",
                                                   "only start may open",
                                                   "different directions",
                                                   "cannot share a stage",
                                                   "only `send`",
                                                   "has no name",
-                                                  "P2P_SUMMED needs" };
+                                                  "P2P_COLLECTIVE_SUMMED needs" };
 static int mistake;
 
 typedef struct {
@@ -234,42 +234,44 @@ typedef struct {
 } clumsy;
 
 static p2p_status
-clumsy_start(void *instance, p2p_context *m)
+clumsy_start(void *instance, p2p_method_context *m)
 {
     clumsy *self = instance;
 
-    ck_ok(p2p_open(m, &self->second,
-                   &(p2p_collective_config){ .route = mistake == MIXED ? P2P_ALL_REDUCE : P2P_BROADCAST }));
-    return p2p_open(m, &self->up,
-                    &(p2p_collective_config){ .route = P2P_GATHER,
-                                              .memory = mistake == NO_NAME ? P2P_ERROR : P2P_FORGET,
-                                              .flags = mistake == FLAG ? P2P_SUMMED : 0 });
+    ck_ok(p2p_collective_open(
+        m, &self->second,
+        &(p2p_collective_config){ .route = mistake == MIXED ? P2P_ROUTE_ALL_REDUCE : P2P_ROUTE_BROADCAST }));
+    return p2p_collective_open(
+        m, &self->up,
+        &(p2p_collective_config){ .route = P2P_ROUTE_GATHER,
+                                  .memory = mistake == NO_NAME ? P2P_MEMORY_ERROR_FEEDBACK : P2P_MEMORY_NONE,
+                                  .flags = mistake == FLAG ? P2P_COLLECTIVE_SUMMED : 0 });
 }
 
 static p2p_status
-clumsy_send(void *instance, p2p_context *m)
+clumsy_send(void *instance, p2p_method_context *m)
 {
     clumsy *self = instance;
     const p2p_view x = { mistake == NOTHING ? NULL : m->x.data, mistake == SHORT ? DIM - 1 : DIM, P2P_F64 };
     p2p_status st;
 
-    p2p_use_other(m, self->up, mistake == OTHER);
-    p2p_sample(m, NODES + (mistake == SAMPLE), 0);
-    if ((st = p2p_send(m, self->up, x)) != P2P_OK)
+    p2p_collective_use_compressor(m, self->up, mistake == OTHER);
+    p2p_method_sample_participants(m, NODES + (mistake == SAMPLE), 0);
+    if ((st = p2p_collective_send(m, self->up, x)) != P2P_OK)
         return st;
     if (mistake == TWICE || mistake == BOTH_WAYS || mistake == MIXED)
-        return p2p_send(m, mistake == TWICE ? self->up : self->second, x);
-    return mistake == EARLY ? p2p_receive(m, self->up, m->x) : P2P_OK;
+        return p2p_collective_send(m, mistake == TWICE ? self->up : self->second, x);
+    return mistake == EARLY ? p2p_collective_receive(m, self->up, m->x) : P2P_OK;
 }
 
 static p2p_status
-clumsy_receive(void *instance, p2p_context *m)
+clumsy_receive(void *instance, p2p_method_context *m)
 {
     clumsy *self = instance;
 
     if (mistake == LATE_OPEN)
-        return p2p_open(m, &self->second, &(p2p_collective_config){ 0 });
-    return mistake == LATE_SEND ? p2p_send(m, self->second, p2p_view_of(m->x)) : P2P_OK;
+        return p2p_collective_open(m, &self->second, &(p2p_collective_config){ 0 });
+    return mistake == LATE_SEND ? p2p_collective_send(m, self->second, p2p_view_of(m->x)) : P2P_OK;
 }
 
 /* The method above makes mistake number _i, and must get the matching message at its start or in round 0. */

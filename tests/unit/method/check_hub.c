@@ -328,7 +328,7 @@ START_TEST(cafe_is_ef21_on_equal_data)
     for (trial *t = &a; t != NULL; t = t == &a ? &b : NULL)
         for (size_t i = 1; i < t->n; i++) {
             p2p_problem_destroy(&t->problems[i]);
-            ck_ok(p2p_problem_new(&t->problems[i], "quadratic:dim=20", NULL, P2P_F64, 0, 8, 1));
+            ck_ok(p2p_problem_new_builtin(&t->problems[i], "quadratic:dim=20", NULL, P2P_F64, 0, 8, 1));
         }
     ck_ok(trial_start(&a, "cafe:step=0.1/L", "topk:k=4"));
     ck_ok(trial_start(&b, "ef21:step=0.1/L", "topk:k=4"));

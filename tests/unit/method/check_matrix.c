@@ -11,7 +11,7 @@
 #include "core/method/method_family.h"
 
 #include <math.h>
-#include <p2popt/local.h>
+#include <p2popt/coupled.h>
 #include <p2popt/node.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -159,7 +159,7 @@ problem_of(void *user, size_t rank, p2p_problem **out)
 {
     const matrix_row *row = ((const run *)user)->row;
 
-    return p2p_problem_new(out, row->problem, row->t.shards[rank], P2P_F64, rank, row->t.n, 1);
+    return p2p_problem_new_builtin(out, row->problem, row->t.shards[rank], P2P_F64, rank, row->t.n, 1);
 }
 
 static p2p_status
@@ -236,13 +236,13 @@ START_TEST(automatic_parameters_are_safe)
     static matrix_row row;
 
     row = (matrix_row){ .method = p2pi_method_table((size_t)_i), .compressors = compressors };
-    if (row.method->traits & P2P_METHOD_LOCAL) /* python/tests/test_local_swarms.py has its problems */
+    if (row.method->traits & P2P_METHOD_COUPLED) /* python/tests/test_local_swarms.py has its problems */
         return;
     if (row.method->traits & P2P_METHOD_CONSENSUS)
         run_problem(&row, "consensus", NULL, 1e-6);
     else
         run_problem(&row, "logistic:lambda=1e-2", data != NULL ? data : "sample:heart", 1e-6);
-    if (row.method->traits & P2P_METHOD_GAMES)
+    if (row.method->traits & P2P_METHOD_VI)
         run_problem(&row, "quadratic-game", NULL, 1e-3);
     row.compressors = sparse_compressors;
     row.may_stall = 1;

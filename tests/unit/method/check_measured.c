@@ -154,13 +154,13 @@ open_swarm(const char *topology, size_t nodes, p2p_dtype type)
 {
     static const p2p_layer layer = { .name = "x", .rows = DIM, .cols = 1, .offset = 0, .flags = 0 };
     static const char *const sets[] = { [ORTHANT] = "orthant", [BOX] = "(box:lo=-1,hi=1)" };
-    const p2p_problem_vt table = { .size = sizeof table,
-                                   .layers = &layer,
-                                   .layer_count = 1,
-                                   .grad = gradient,
-                                   .samples = model.samples,
-                                   .set = sets[model.prox],
-                                   .prox = model.prox == L1 ? shrink : NULL };
+    const p2p_problem_definition table = { .size = sizeof table,
+                                           .layers = &layer,
+                                           .layer_count = 1,
+                                           .gradient = gradient,
+                                           .samples = model.samples,
+                                           .set = sets[model.prox],
+                                           .prox = model.prox == L1 ? shrink : NULL };
 
     trial_close(&t);
     t = (trial){ .n = nodes, .d = DIM, .seed = 7 };
@@ -168,7 +168,7 @@ open_swarm(const char *topology, size_t nodes, p2p_dtype type)
     ck_ok(p2p_topology_measure(t.topology, &t.figures));
     for (size_t i = 0; i < nodes; i++) {
         model.first[i + 1] = ROWS * (i + 1) * (i + 1) / (nodes * nodes);
-        ck_ok(p2p_problem_callback(&t.problems[i], &table, &model.first[i], type));
+        ck_ok(p2p_problem_new_custom(&t.problems[i], &table, &model.first[i], type));
     }
 }
 

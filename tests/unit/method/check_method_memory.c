@@ -9,9 +9,9 @@
 #include "lockstep.h"
 #include "runner.h"
 
+#include <p2popt/coupled.h>
 #include <p2popt/data.h>
 #include <p2popt/internal/topology_details.h>
-#include <p2popt/local.h>
 #include <p2popt/random.h>
 #include <stdio.h>
 #include <string.h>
@@ -46,17 +46,17 @@ local_gradient(void *rank, const double *x, double *g)
 static p2p_status
 open_local(size_t rank)
 {
-    const p2p_copy copy = { .entry = 1, .node = 0, .source = 1 };
-    const p2p_local_vt f = { .size = sizeof f,
-                             .dim = 3,
-                             .budgets = 1,
-                             .shared = 1,
-                             .copies = &copy,
-                             .copy_count = rank > 0,
-                             .grad = local_gradient,
-                             .smoothness = 2 };
+    const p2p_consensus_constraint copy = { .entry = 1, .node = 0, .source = 1 };
+    const p2p_coupled_definition f = { .size = sizeof f,
+                                       .dim = 3,
+                                       .budgets = 1,
+                                       .shared_count = 1,
+                                       .copies = &copy,
+                                       .copy_count = rank > 0,
+                                       .gradient = local_gradient,
+                                       .smoothness = 2 };
 
-    return p2p_problem_local(&problems[rank], &f, (void *)rank);
+    return p2p_problem_new_coupled(&problems[rank], &f, (void *)rank);
 }
 
 static void
@@ -73,7 +73,7 @@ open_problems(size_t kind)
             ck_ok(p2p_data_from_dense(&data[i], ROWS, FEATURES, a, labels));
         ck_ok(strcmp(kinds[kind].spec, "local") == 0
                   ? open_local(i)
-                  : p2p_problem_new(&problems[i], kinds[kind].spec, data[i], P2P_F64, i, NODES, 1));
+                  : p2p_problem_new_builtin(&problems[i], kinds[kind].spec, data[i], P2P_F64, i, NODES, 1));
         /* A problem allocates its work space at the first Hessian, so that must happen before the rounds. */
         if (kinds[kind].classes == 2)
             ck_ok(p2p_problem_hessian(problems[i], (p2p_view){ zero, FEATURES, P2P_F64 }, hessian));
@@ -183,7 +183,7 @@ bytes_of_engine(p2pi_engine_config config, size_t dim)
     size_t bytes;
 
     snprintf(spec, sizeof spec, "quadratic:dim=%zu", dim);
-    ck_ok(p2p_problem_new(&config.problem, spec, NULL, P2P_F32, 0, NODES, 1));
+    ck_ok(p2p_problem_new_builtin(&config.problem, spec, NULL, P2P_F32, 0, NODES, 1));
     ck_ok(p2pi_families_method(config.method, &config.table));
     bytes = failing_memory_requested();
     ck_ok(p2pi_engine_new(&engine, &config));

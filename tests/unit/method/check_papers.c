@@ -108,8 +108,8 @@ START_TEST(bias_and_variance_are_bounds)
     size_t len;
 
     p2p_vec_fill(x, 1 / sqrt(D));
-    ck_ok(p2p_compressor_new(&c, biased_random[_i], &(p2p_shape){ D, P2P_F64, 1 }));
-    for (p2p_env env = { .seed = 1, .scale = 1 }; env.round < DRAWS; env.round++) {
+    ck_ok(p2p_compressor_new(&c, biased_random[_i], &(p2p_vector_shape){ D, P2P_F64, 1 }));
+    for (p2p_message_context env = { .seed = 1, .scale = 1 }; env.round < DRAWS; env.round++) {
         ck_ok(p2p_compressor_encode(c, p2p_view_of(x), &env, bytes, sizeof bytes, &len));
         ck_ok(p2p_compressor_decode(c, &env, bytes, len, q));
         p2p_vec_axpy(mean, 1.0 / DRAWS, p2p_view_of(q));

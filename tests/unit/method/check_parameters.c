@@ -197,8 +197,8 @@ failing_gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_ve
 START_TEST(gradients_that_fail_end_the_round)
 {
     const p2p_layer layer = { .name = "x", .rows = 4, .cols = 1, .offset = 0, .flags = 0 };
-    const p2p_problem_vt table = {
-        .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = _i ? failing_gradient : sick_gradient
+    const p2p_problem_definition table = {
+        .size = sizeof table, .layers = &layer, .layer_count = 1, .gradient = _i ? failing_gradient : sick_gradient
     };
     p2p_topology *alone;
     p2p_problem *problem;
@@ -207,7 +207,7 @@ START_TEST(gradients_that_fail_end_the_round)
     p2p_status st;
 
     ck_ok(p2p_topology_new(&alone, "complete", NULL, 1, 0));
-    ck_ok(p2p_problem_callback(&problem, &table, &calls, P2P_F64));
+    ck_ok(p2p_problem_new_custom(&problem, &table, &calls, P2P_F64));
     const p2pi_engine_config config = { .topology = alone, .method = "nids:step=0.1" };
     ck_ok(lockstep_new(&swarm, &config, &problem, NULL));
     st = lockstep_rounds(&swarm, 0, 10);

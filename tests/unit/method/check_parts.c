@@ -58,14 +58,16 @@ static void
 open_problems(void)
 {
     p2p_layer layers[LAYERS];
-    const p2p_problem_vt table = { .size = sizeof table, .layers = layers, .layer_count = LAYERS, .grad = gradient };
+    const p2p_problem_definition table = {
+        .size = sizeof table, .layers = layers, .layer_count = LAYERS, .gradient = gradient
+    };
 
     for (size_t l = 0; l < LAYERS; l++)
         layers[l] = (p2p_layer){
             .name = "w", .rows = WIDTH, .cols = 1, .offset = l * WIDTH, .flags = l % 2 ? P2P_LAYER_DECAY : 0
         };
     for (size_t i = 0; i < NODES; i++)
-        ck_ok(p2p_problem_callback(&problems[i], &table, &problems[i], P2P_F64));
+        ck_ok(p2p_problem_new_custom(&problems[i], &table, &problems[i], P2P_F64));
     gradients = 0;
     spoilt = 0;
 }
@@ -185,7 +187,7 @@ START_TEST(parts_draw_different_random_numbers)
 END_TEST
 
 /*
- * P2P_PROBLEM_UPDATES declares the gradient to be the result of the application's own steps. The engine may have to
+ * P2P_PROBLEM_PSEUDO_GRADIENT declares the gradient to be the result of the application's own steps. The engine may have to
  * assemble the point of evaluation from chunks, and `gradient` fails if it does so in the output vector.
  */
 START_TEST(updates_change_no_result_of_local_steps)
@@ -195,13 +197,15 @@ START_TEST(updates_change_no_result_of_local_steps)
                                            "local-sgd:step=0.3" };
     p2pi_engine_config config = on("complete", methods[_i], "identity");
     const p2p_layer whole = { .name = "w", .rows = DIM, .cols = 1, .offset = 0, .flags = 0 };
-    const p2p_problem_vt table = {
-        .size = sizeof table, .layers = &whole, .layer_count = 1, .flags = P2P_PROBLEM_UPDATES, .grad = gradient
-    };
+    const p2p_problem_definition table = { .size = sizeof table,
+                                           .layers = &whole,
+                                           .layer_count = 1,
+                                           .flags = P2P_PROBLEM_PSEUDO_GRADIENT,
+                                           .gradient = gradient };
     p2p_problem *updates[NODES];
 
     for (size_t i = 0; i < NODES; i++)
-        ck_ok(p2p_problem_callback(&updates[i], &table, &problems[i], P2P_F64));
+        ck_ok(p2p_problem_new_custom(&updates[i], &table, &problems[i], P2P_F64));
     ck_ok(start(&one, config, 0, 1));
     config.chunk = CHUNK * sizeof(double);
     ck_ok(lockstep_new(&other, &config, updates, NULL));
@@ -239,16 +243,16 @@ START_TEST(the_optimum_is_reached_after_a_failure_without_an_early_gradient)
 END_TEST
 
 static p2p_status
-start_scaled(void *self, p2p_context *m)
+start_scaled(void *self, p2p_method_context *m)
 {
     p2p_collective *c;
 
     (void)self;
     m->separable = P2P_SEPARABLE_BY_ENTRIES;
-    return p2p_open(m, &c, &(p2p_collective_config){ .flags = P2P_SCALED });
+    return p2p_collective_open(m, &c, &(p2p_collective_config){ .flags = P2P_COLLECTIVE_SCALED });
 }
 
-/* P2P_SCALED wraps the compressor in scaled(). Wrapping it again for a part would fail, because it is then biased. */
+/* P2P_COLLECTIVE_SCALED wraps the compressor in scaled(). Wrapping it again for a part would fail, because it is then biased. */
 START_TEST(parts_scale_a_compressor_once)
 {
     static const p2p_method table = { .size = sizeof table,
@@ -460,7 +464,9 @@ START_TEST(entries_beyond_2_to_the_32_are_sent)
 {
     const size_t dim = ((size_t)1 << 32) + 5, bytes = dim * sizeof(float);
     const p2p_layer layer = { .name = "x", .rows = dim, .cols = 1, .offset = 0, .flags = 0 };
-    const p2p_problem_vt table = { .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = gradient };
+    const p2p_problem_definition table = {
+        .size = sizeof table, .layers = &layer, .layer_count = 1, .gradient = gradient
+    };
     float *data = mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
     const p2p_vec x = { data, dim, P2P_F32 };
     p2pi_engine_config config = on("ring", "dgd", "identity");
@@ -473,7 +479,7 @@ START_TEST(entries_beyond_2_to_the_32_are_sent)
     config.chunk = P2PI_CHUNK_BYTES;
     config.threads = 1;
     ck_ok(p2pi_families_method(config.method, &config.table));
-    ck_ok(p2p_problem_callback(&config.problem, &table, NULL, P2P_F32));
+    ck_ok(p2p_problem_new_custom(&config.problem, &table, NULL, P2P_F32));
     ck_ok(p2pi_pool_new(&config.pool));
     ck_ok(p2pi_arena_new(&arena));
     ck_ok(p2pi_parts_init(&parts, &config, x, x, arena));
@@ -505,13 +511,15 @@ START_TEST(a_long_vector_has_the_parameters_of_two_chunks)
                                   .cols = 1,
                                   .offset = 0,
                                   .flags = 0 };
-        const p2p_problem_vt table = { .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = gradient };
+        const p2p_problem_definition table = {
+            .size = sizeof table, .layers = &layer, .layer_count = 1, .gradient = gradient
+        };
         p2pi_engine_config config = on("ring", "choco", compressor);
         p2pi_engine *engine;
 
         config.chunk = P2PI_CHUNK_BYTES;
         ck_ok(p2pi_families_method(config.method, &config.table));
-        ck_ok(p2p_problem_callback(&config.problem, &table, NULL, P2P_F32));
+        ck_ok(p2p_problem_new_custom(&config.problem, &table, NULL, P2P_F32));
         ck_ok(p2pi_engine_new(&engine, &config));
         snprintf(parameters[k], sizeof parameters[k], "%s", p2pi_engine_parameters(engine));
         ck_assert_int_eq(p2pi_engine_traits_of(engine)->messages > 1, _i);
@@ -531,8 +539,8 @@ encode_sines(p2p_compressor *compressor, size_t dim, uint8_t *message)
 
     for (size_t k = 0; k < dim; k++)
         x[k] = k % 3 ? 0 : sinf((float)(k * dim));
-    ck_ok(p2p_compressor_encode(compressor, (p2p_view){ x, dim, P2P_F32 }, &(p2p_env){ .seed = 1 }, message,
-                                p2p_compressor_bound(compressor), &len));
+    ck_ok(p2p_compressor_encode(compressor, (p2p_view){ x, dim, P2P_F32 }, &(p2p_message_context){ .seed = 1 },
+                                message, p2p_compressor_bound(compressor), &len));
     return len;
 }
 
@@ -550,7 +558,7 @@ START_TEST(compressors_of_other_lengths_share_their_work_memory)
 
     ck_ok(p2pi_pool_new(&pool));
     for (size_t k = 0; k < 6; k++) {
-        const p2p_shape shape = { dims[k % 3], P2P_F32, 1 };
+        const p2p_vector_shape shape = { dims[k % 3], P2P_F32, 1 };
         size_t len;
 
         ck_ok(p2pi_pool_compressor(pool, specs[_i], (p2pi_layers){ 0 }, &shape, &shared[k % 3]));

@@ -201,20 +201,20 @@ START_TEST(proximal_newton_keeps_to_sets_and_bounds)
         { "simplex:total=2", NULL, { 1e-3 - 1e-9, 0.999001, 0.999999 } },
     };
     const p2p_layer layer = { .name = "x", .rows = 3, .cols = 1, .offset = 0, .flags = 0 };
-    const p2p_problem_vt table = { .size = sizeof table,
-                                   .layers = &layer,
-                                   .layer_count = 1,
-                                   .grad = gradient_in_units,
-                                   .value = value_in_units,
-                                   .hvp = hvp_in_units,
-                                   .set = rows[_i].set,
-                                   .upper = rows[_i].upper };
+    const p2p_problem_definition table = { .size = sizeof table,
+                                           .layers = &layer,
+                                           .layer_count = 1,
+                                           .gradient = gradient_in_units,
+                                           .objective = value_in_units,
+                                           .hvp = hvp_in_units,
+                                           .set = rows[_i].set,
+                                           .upper = rows[_i].upper };
     trial t;
 
     trial_open(&t, (trial_setup){ .topology = "complete", .nodes = 2, .problem = "quadratic:dim=3", .seed = 1 });
     for (size_t i = 0; i < t.n; i++) {
         p2p_problem_destroy(&t.problems[i]);
-        ck_ok(p2p_problem_callback(&t.problems[i], &table, NULL, P2P_F64));
+        ck_ok(p2p_problem_new_custom(&t.problems[i], &table, NULL, P2P_F64));
     }
     memcpy(t.optimum, rows[_i].optimum, sizeof rows[_i].optimum);
     ck_ok(trial_start(&t, "proximal-newton", "identity"));

@@ -70,8 +70,8 @@ static void
 open_swarm(const char *topology, size_t nodes)
 {
     static const p2p_layer layer = { .name = "x", .rows = DIM, .cols = 1, .offset = 0, .flags = 0 };
-    const p2p_problem_vt table = {
-        .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = gradient, .set = task.set
+    const p2p_problem_definition table = {
+        .size = sizeof table, .layers = &layer, .layer_count = 1, .gradient = gradient, .set = task.set
     };
     double sum = 0, weights = 0;
 
@@ -80,7 +80,7 @@ open_swarm(const char *topology, size_t nodes)
     ck_ok(p2p_topology_new(&t.topology, topology, task.mixing, nodes, 1));
     ck_ok(p2p_topology_measure(t.topology, &t.figures));
     for (size_t i = 0; i < nodes; i++) {
-        ck_ok(p2p_problem_callback(&t.problems[i], &table, &task.calls[i], task.type));
+        ck_ok(p2p_problem_new_custom(&t.problems[i], &table, &task.calls[i], task.type));
         sum += task.weight[i] * task.centre[i];
         weights += task.weight[i];
     }

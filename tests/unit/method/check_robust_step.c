@@ -88,15 +88,15 @@ start(const char *method, const char *aggregator)
 {
     static const p2p_layer layer = { .name = "x", .rows = DIM, .cols = 1, .offset = 0, .flags = 0 };
     static const p2p_filter filter = { .size = sizeof filter, .flags = P2P_FILTER_EACH, .change = forge };
-    const p2p_problem_vt table = {
-        .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = gradient, .set = task.set
+    const p2p_problem_definition table = {
+        .size = sizeof table, .layers = &layer, .layer_count = 1, .gradient = gradient, .set = task.set
     };
 
     t = (trial){ .n = NODES, .d = DIM, .seed = 7 };
     ck_ok(p2p_topology_new(&t.topology, "complete", NULL, NODES, 1));
     ck_ok(p2p_topology_measure(t.topology, &t.figures));
     for (size_t i = 0; i < NODES; i++)
-        ck_ok(p2p_problem_callback(&t.problems[i], &table, &task.calls[i], task.type));
+        ck_ok(p2p_problem_new_custom(&t.problems[i], &table, &task.calls[i], task.type));
     const p2pi_engine_config config = { .topology = t.topology,
                                         .figures = &t.figures,
                                         .method = method,

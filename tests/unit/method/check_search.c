@@ -155,7 +155,9 @@ static double
 factor_for(const p2p_method *table, const char *compressor)
 {
     static const p2p_layer layer = { .name = "x", .rows = SIZE_MAX / 64, .cols = 1, .offset = 0, .flags = 0 };
-    const p2p_problem_vt problem = { .size = sizeof problem, .layers = &layer, .layer_count = 1, .grad = forbidden };
+    const p2p_problem_definition problem = {
+        .size = sizeof problem, .layers = &layer, .layer_count = 1, .gradient = forbidden
+    };
     p2pi_engine_config config = { .topology = t.topology,
                                   .figures = &t.figures,
                                   .table = table,
@@ -165,7 +167,7 @@ factor_for(const p2p_method *table, const char *compressor)
                                   .convexity = 1 };
     p2pi_factors factors;
 
-    ck_ok(p2p_problem_callback(&config.problem, &problem, NULL, P2P_F32));
+    ck_ok(p2p_problem_new_custom(&config.problem, &problem, NULL, P2P_F32));
     ck_ok(p2pi_search(&config, 0, &factors));
     p2p_problem_destroy(&config.problem);
     return factors.of[0];
@@ -205,7 +207,7 @@ START_TEST(the_search_leaves_a_tiny_step_size)
     trial_open(&t, (trial_setup){ .topology = "star", .nodes = 8, .problem = "quadratic", .seed = 1 });
     config.topology = t.topology;
     ck_ok(p2pi_families_method(config.method, &config.table));
-    ck_ok(p2p_problem_new(&config.problem, "quadratic:dim=400", NULL, P2P_F64, 0, t.n, 1));
+    ck_ok(p2p_problem_new_builtin(&config.problem, "quadratic:dim=400", NULL, P2P_F64, 0, t.n, 1));
     ck_ok(p2pi_search(&config, 0.3, &factors));
     p2p_problem_destroy(&config.problem);
     ck_assert_double_gt(factors.of[0], 16);
@@ -227,8 +229,8 @@ START_TEST(long_vectors_are_searched_on_short_ones)
     config.topology = t.topology;
     ck_ok(p2pi_families_method(config.method, &config.table));
     for (size_t i = 0; i < 2; i++) {
-        ck_ok(p2p_problem_new(&config.problem, i ? "quadratic:dim=25600" : "quadratic:dim=100", NULL, P2P_F64, 0, t.n,
-                              1));
+        ck_ok(p2p_problem_new_builtin(&config.problem, i ? "quadratic:dim=25600" : "quadratic:dim=100", NULL, P2P_F64,
+                                      0, t.n, 1));
         ck_ok(p2pi_search(&config, 0.3, &factors[i]));
         p2p_problem_destroy(&config.problem);
     }

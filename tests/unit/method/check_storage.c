@@ -44,7 +44,7 @@ START_TEST(echoes_give_the_iterates_of_the_messages)
     trial_open(&t, (trial_setup){ .topology = "ring", .nodes = 4, .problem = "quadratic", .seed = 1 });
     for (size_t i = 0; i < t.n; i++) {
         p2p_problem_destroy(&t.problems[i]);
-        ck_ok(p2p_problem_new(&t.problems[i], "quadratic:dim=5000", NULL, P2P_F64, i, t.n, 1));
+        ck_ok(p2p_problem_new_builtin(&t.problems[i], "quadratic:dim=5000", NULL, P2P_F64, i, t.n, 1));
     }
     ck_ok(trial_start(&t, "cold", "qinf:bits=4"));
     ck_ok(lockstep_rounds(&t.swarm, 0, 6));
@@ -123,7 +123,7 @@ START_TEST(the_state_has_its_documented_size)
                                   .seed = 1 });
     config.topology = t.topology;
     config.figures = &t.figures;
-    ck_ok(p2p_problem_new(&config.problem, "quadratic:dim=2500000", NULL, P2P_F32, 0, 1, 1));
+    ck_ok(p2p_problem_new_builtin(&config.problem, "quadratic:dim=2500000", NULL, P2P_F32, 0, 1, 1));
     ck_ok(lockstep_engine(&engine, &config));
     for (size_t i = 0; lockstep_state_at(engine, i).data != NULL; i++)
         bytes += lockstep_state_at(engine, i).bytes;

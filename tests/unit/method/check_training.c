@@ -376,14 +376,17 @@ use_layers(trial *t, double *targets)
 {
     static const p2p_layer layers[] = { { .name = "A", .rows = ROWS_OF_A, .cols = COLS_OF_A, .offset = 0 },
                                         { .name = "b", .rows = 2, .cols = 1, .offset = ROWS_OF_A * COLS_OF_A } };
-    const p2p_problem_vt table = {
-        .size = sizeof table, .layers = layers, .layer_count = 2, .grad = pull, .smoothness = 1, .convexity = 1
-    };
+    const p2p_problem_definition table = { .size = sizeof table,
+                                           .layers = layers,
+                                           .layer_count = 2,
+                                           .gradient = pull,
+                                           .smoothness = 1,
+                                           .strong_convexity = 1 };
 
     for (size_t i = 0; i < t->n; i++) {
         targets[i] = (double)i;
         p2p_problem_destroy(&t->problems[i]);
-        ck_ok(p2p_problem_callback(&t->problems[i], &table, &targets[i], P2P_F64));
+        ck_ok(p2p_problem_new_custom(&t->problems[i], &table, &targets[i], P2P_F64));
     }
 }
 

@@ -130,7 +130,7 @@ trial_open(trial *t, trial_setup setup)
 
     open_graph(t, setup.topology, setup.nodes);
     for (size_t i = 0; i < t->n; i++) {
-        ck_ok(p2p_problem_new(&t->problems[i], setup.problem, NULL, type, i, t->n, setup.seed));
+        ck_ok(p2p_problem_new_builtin(&t->problems[i], setup.problem, NULL, type, i, t->n, setup.seed));
         take_constants(t, i);
         if (strncmp(setup.problem, "quadratic", 9) == 0 && !is_game(t))
             read_quadratic(t, i);
@@ -148,7 +148,7 @@ trial_open_logistic(trial *t, const char *topology, size_t nodes, const char *pr
     for (size_t i = 0; i < t->n; i++) {
         ck_ok(p2p_data_read(&t->shards[i], data,
                             &(p2p_shard){ .size = sizeof(p2p_shard), .nodes = t->n, .rank = i, .rule = NULL }));
-        ck_ok(p2p_problem_new(&t->problems[i], problem, t->shards[i], P2P_F64, i, t->n, 0));
+        ck_ok(p2p_problem_new_builtin(&t->problems[i], problem, t->shards[i], P2P_F64, i, t->n, 0));
         take_constants(t, i);
     }
     for (int k = 0; newton_step(t, derivative, 1) > 1e-12; k++)

@@ -21,7 +21,7 @@ open_problem(const char *spec)
     p2p_random random = p2p_random_open(1, 0, 0, P2P_STREAM_INIT);
 
     ck_ok(p2p_data_read(&rows, "sample:heart", NULL));
-    ck_ok(p2p_problem_new(&problem, spec, rows, P2P_F64, 0, 1, 1));
+    ck_ok(p2p_problem_new_builtin(&problem, spec, rows, P2P_F64, 0, 1, 1));
     x = calloc(p2p_problem_dim(problem), sizeof *x);
     p2p_random_normal(&random, p2p_problem_dim(problem), x);
 }

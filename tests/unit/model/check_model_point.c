@@ -8,8 +8,8 @@
 #include "tables/model/model_point.h"
 
 #include <math.h>
-#include <p2popt/oracle.h>
 #include <p2popt/random.h>
+#include <p2popt/unstable/oracle.h>
 #include <stdlib.h>
 
 #define COUNT(array) ((int)(sizeof array / sizeof *array))
@@ -37,7 +37,7 @@ open_fit(fit *self, const char *problem, const char *data, const char *table)
 {
     write_text("t.csv", table);
     ck_ok(p2p_data_read(&self->data, data, NULL));
-    ck_ok(p2p_problem_new(&self->problem, problem, self->data, P2P_F64, 0, 1, 1));
+    ck_ok(p2p_problem_new_builtin(&self->problem, problem, self->data, P2P_F64, 0, 1, 1));
     self->x =
         (p2p_vec){ calloc(p2p_problem_dim(self->problem), sizeof(double)), p2p_problem_dim(self->problem), P2P_F64 };
 }

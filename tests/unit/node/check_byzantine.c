@@ -61,12 +61,15 @@ static p2p_status
 problem_of(void *user, size_t rank, p2p_problem **problem)
 {
     static const p2p_layer layer = { .name = "x", .rows = SWARM_DIM, .cols = 1, .offset = 0, .flags = 0 };
-    const p2p_problem_vt table = {
-        .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = gradient, .smoothness = 4, .convexity = 1
-    };
+    const p2p_problem_definition table = { .size = sizeof table,
+                                           .layers = &layer,
+                                           .layer_count = 1,
+                                           .gradient = gradient,
+                                           .smoothness = 4,
+                                           .strong_convexity = 1 };
 
     (void)user;
-    return p2p_problem_callback(problem, &table, (void *)centre(rank), P2P_F64);
+    return p2p_problem_new_custom(problem, &table, (void *)centre(rank), P2P_F64);
 }
 
 /* Relative distance of the worst honest node from their optimum. */
@@ -334,15 +337,15 @@ static p2p_status
 problem_with_constants(void *user, size_t rank, p2p_problem **problem)
 {
     static const p2p_layer layer = { .name = "x", .rows = SWARM_DIM, .cols = 1, .offset = 0, .flags = 0 };
-    const p2p_problem_vt table = { .size = sizeof table,
-                                   .layers = &layer,
-                                   .layer_count = 1,
-                                   .grad = gradient,
-                                   .smoothness = rank == attacker ? attacker_smoothness : 4,
-                                   .convexity = 1 };
+    const p2p_problem_definition table = { .size = sizeof table,
+                                           .layers = &layer,
+                                           .layer_count = 1,
+                                           .gradient = gradient,
+                                           .smoothness = rank == attacker ? attacker_smoothness : 4,
+                                           .strong_convexity = 1 };
 
     (void)user;
-    return p2p_problem_callback(problem, &table, (void *)centre(rank), P2P_F64);
+    return p2p_problem_new_custom(problem, &table, (void *)centre(rank), P2P_F64);
 }
 
 static void

@@ -223,7 +223,7 @@ static p2p_status
 logistic_of(void *user, size_t rank, p2p_problem **problem)
 {
     (void)user;
-    return p2p_problem_new(problem, "logistic:lambda=0.01", shards[rank], P2P_F64, rank, 5, 1);
+    return p2p_problem_new_builtin(problem, "logistic:lambda=0.01", shards[rank], P2P_F64, rank, 5, 1);
 }
 
 static void

@@ -17,7 +17,7 @@
 
 #include <math.h>
 #include <p2popt/internal/data_details.h>
-#include <p2popt/oracle.h>
+#include <p2popt/unstable/oracle.h>
 #include <stdio.h>
 #include <sys/param.h>
 
@@ -149,7 +149,7 @@ check_optimum(const char *scale)
     snprintf(path, sizeof path, "csv:" OPTIONS "%s:all.csv", scale != NULL ? scale : "none");
     ck_ok(scale != NULL ? p2p_data_read(&all, path, NULL)
                         : p2p_data_read_as(&all, path, p2p_data_schema(p2pi_machine_data(office.machine[0]))));
-    ck_ok(p2p_problem_new(&problem, PROBLEM, all, P2P_F64, 0, 1, 1));
+    ck_ok(p2p_problem_new_builtin(&problem, PROBLEM, all, P2P_F64, 0, 1, 1));
     for (int i = 0; i < OFFICE_NODES; i++) {
         ck_assert_str_eq(p2pi_machine_look(office.machine[i]).message, "");
         ck_assert_mem_eq(p2p_data_schema(p2pi_machine_data(office.machine[i]))->site_rows, rows, sizeof rows);
@@ -558,7 +558,7 @@ START_TEST(any_wrong_byte_is_survived)
                 const p2p_column *a = &p2p_data_schema(p2pi_machine_data(office.machine[0]))->columns[k];
                 const p2p_column *b = &p2p_data_schema(p2pi_machine_data(office.machine[i]))->columns[k];
 
-                ck_assert(a->offset == b->offset && a->spread == b->spread && a->spread > 0 &&
+                ck_assert(a->offset == b->offset && a->scale == b->scale && a->scale > 0 &&
                           a->level_count == b->level_count);
             }
     }

@@ -114,10 +114,12 @@ static p2p_status
 problem_of(void *user, size_t rank, p2p_problem **out)
 {
     const p2p_layer layer = { .name = "x", .rows = DIM, .cols = 1 };
-    const p2p_problem_vt table = { .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = gradient };
+    const p2p_problem_definition table = {
+        .size = sizeof table, .layers = &layer, .layer_count = 1, .gradient = gradient
+    };
 
     (void)user, (void)rank;
-    return p2p_problem_callback(out, &table, NULL, P2P_F64);
+    return p2p_problem_new_custom(out, &table, NULL, P2P_F64);
 }
 
 static void

@@ -103,7 +103,7 @@ START_TEST(three_nodes_run_in_one_thread)
     for (int i = 0; i < NODES; i++) {
         ck_assert_int_eq(events[i].end, P2P_END_ROUNDS);
         ck_assert_uint_eq(rounds_seen[i], 300);
-        ck_assert_int_eq(p2p_node_read(nodes[i], (p2p_vec){ x, DIM, P2P_F64 }, &round), P2P_OK);
+        ck_assert_int_eq(p2p_node_copy_iterate(nodes[i], (p2p_vec){ x, DIM, P2P_F64 }, &round), P2P_OK);
         ck_assert_uint_eq(round, 300);
         for (size_t k = 0; k < DIM; k++)
             ck_assert_double_eq_tol(x[k], p2p_vec_get(events[0].x, k), 1e-6);
@@ -147,7 +147,7 @@ read_in_the_middle(int i)
 
     if (i != 1 || events[i].kind != P2P_EVENT_MORE || events[i].round < 5)
         return;
-    st = p2p_node_read(nodes[i], (p2p_vec){ x, DIM, P2P_F64 }, &round);
+    st = p2p_node_copy_iterate(nodes[i], (p2p_vec){ x, DIM, P2P_F64 }, &round);
     if (!asked++)
         ck_assert_int_eq(st, P2P_ETIMEDOUT);
     else if (st == P2P_OK)
@@ -160,7 +160,7 @@ START_TEST(the_iterate_is_read_between_two_rounds)
     double x[DIM];
 
     open_nodes("40");
-    ck_assert_int_eq(p2p_node_read(nodes[0], (p2p_vec){ x, DIM + 1, P2P_F64 }, NULL), P2P_EINVAL);
+    ck_assert_int_eq(p2p_node_copy_iterate(nodes[0], (p2p_vec){ x, DIM + 1, P2P_F64 }, NULL), P2P_EINVAL);
     run_loop(read_in_the_middle);
     close_nodes();
 }

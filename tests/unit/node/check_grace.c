@@ -50,15 +50,15 @@ static p2p_status
 problem_of(void *user, size_t rank, p2p_problem **problem)
 {
     static const p2p_layer layer = { .name = "x", .rows = SWARM_DIM, .cols = 1, .offset = 0, .flags = 0 };
-    const p2p_problem_vt table = { .size = sizeof table,
-                                   .layers = &layer,
-                                   .layer_count = 1,
-                                   .grad = gradient,
-                                   .smoothness = curvature(rank, 0),
-                                   .convexity = curvature(rank, 1) };
+    const p2p_problem_definition table = { .size = sizeof table,
+                                           .layers = &layer,
+                                           .layer_count = 1,
+                                           .gradient = gradient,
+                                           .smoothness = curvature(rank, 0),
+                                           .strong_convexity = curvature(rank, 1) };
 
     (void)user;
-    return p2p_problem_callback(problem, &table, (void *)rank, P2P_F64);
+    return p2p_problem_new_custom(problem, &table, (void *)rank, P2P_F64);
 }
 
 /* f - f* of the sites that the report includes, in closed form. */
@@ -90,7 +90,7 @@ on_report(void *user, const p2p_report *report)
     if (report->end != P2P_END_TOLERANCE)
         return;
     ck_assert_int_eq(report->verdict->outcome, report->missing_count > 0 ? P2P_PARTIAL : P2P_CONVERGED);
-    ck_assert_uint_eq(report->checked + report->missing_count, nodes);
+    ck_assert_uint_eq(report->included + report->missing_count, nodes);
     ck_with_log(&out, gap_of(report) <= 1.001 * tolerance, "node %zu: f - f* is %g", report->rank, gap_of(report));
 }
 
@@ -694,8 +694,8 @@ START_TEST(each_check_resets_the_age_of_the_last_check)
     for (double age = NAN; now() < 900; age = health.check_age) {
         run_for(1);
         ck_ok(p2pi_health_record_read(p2pi_machine_health(p2pi_sim_run_machine(run, 0)), &health, NULL, 0));
-        checks += health.check_age < age && health.residual == measure_value;
-        measure_value = health.residual;
+        checks += health.check_age < age && health.optimality == measure_value;
+        measure_value = health.optimality;
     }
     ck_assert_uint_gt(checks, 1);
 }

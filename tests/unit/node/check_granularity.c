@@ -43,8 +43,8 @@ START_TEST(granularity_makes_the_compressor)
         { "layer", "sign", "layers(sign,others=(A=topk:k=1%,vt=f16;*=identity))", 2, P2P_F64,
           "A=topk:k=1%,vt=f16;*=identity" },
     };
-    const p2p_problem_vt table = {
-        .size = sizeof table, .layers = layers, .layer_count = cases[_i].layers, .grad = no_gradient
+    const p2p_problem_definition table = {
+        .size = sizeof table, .layers = layers, .layer_count = cases[_i].layers, .gradient = no_gradient
     };
     p2pi_description v = { .dtype = cases[_i].type };
     p2p_problem *problem;
@@ -55,7 +55,7 @@ START_TEST(granularity_makes_the_compressor)
     snprintf(v.layer.s, sizeof v.layer.s, "%s", cases[_i].layer);
     ck_ok(p2pi_granularity_check(v.granularity.s));
     ck_ok(p2pi_layer_overrides_check(v.layer.s));
-    ck_ok(p2p_problem_callback(&problem, &table, NULL, cases[_i].type));
+    ck_ok(p2p_problem_new_custom(&problem, &table, NULL, cases[_i].type));
     ck_ok(p2pi_granular_compressor(&v, problem, text));
     ck_assert_str_eq(text, cases[_i].expected);
     snprintf(v.granularity.s, sizeof v.granularity.s, "layer");
@@ -79,12 +79,14 @@ END_TEST
 START_TEST(a_vector_may_be_longer_than_any_compressor)
 {
     const p2p_layer layer = { .name = "x", .rows = ((size_t)1 << 32) + 5, .cols = 1, .offset = 0, .flags = 0 };
-    const p2p_problem_vt table = { .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = no_gradient };
+    const p2p_problem_definition table = {
+        .size = sizeof table, .layers = &layer, .layer_count = 1, .gradient = no_gradient
+    };
     p2p_node_config config = { .size = sizeof config };
     p2pi_machine *machine;
 
     config.swarm = swarm_of(3, (const char *const[]){ "method=choco", "compressor=sign", "dtype=f32", NULL });
-    ck_ok(p2p_problem_callback(&config.problem, &table, NULL, P2P_F32));
+    ck_ok(p2p_problem_new_custom(&config.problem, &table, NULL, P2P_F32));
     ck_ok(p2pi_machine_new(&machine, &config, (p2pi_machine_setup){ 0 }));
     p2pi_machine_destroy(&machine);
     p2p_problem_destroy(&config.problem);

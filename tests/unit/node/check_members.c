@@ -165,12 +165,15 @@ static p2p_status
 sensor_of(void *user, size_t rank, p2p_problem **problem)
 {
     static const p2p_layer layers[] = { { "a", 1, 1, 0, 0 }, { "b", SWARM_DIM - 1, 1, 1, 0 } };
-    const p2p_problem_vt f = {
-        .size = sizeof f, .layers = layers, .layer_count = 2, .grad = sensor_gradient, .smoothness = 1, .convexity = 1
-    };
+    const p2p_problem_definition f = { .size = sizeof f,
+                                       .layers = layers,
+                                       .layer_count = 2,
+                                       .gradient = sensor_gradient,
+                                       .smoothness = 1,
+                                       .strong_convexity = 1 };
 
     (void)user;
-    return p2p_problem_callback(problem, &f, (void *)rank, P2P_F64);
+    return p2p_problem_new_custom(problem, &f, (void *)rank, P2P_F64);
 }
 
 /*

@@ -143,14 +143,14 @@ problem_of(void *user, size_t rank, p2p_problem **out)
 {
     const bool is_sparse = trial.problem == SPARSE_MINIMISATION || trial.problem == SPARSE_VI;
     const p2p_layer layer = { .name = "x", .rows = DIMS[trial.problem], .cols = 1 };
-    const p2p_problem_vt table = { .size = sizeof table,
-                                   .layers = &layer,
-                                   .layer_count = 1,
-                                   .grad = is_sparse ? ring_of_springs : stiff_operator,
-                                   .flags = trial.problem == SPARSE_MINIMISATION ? 0 : P2P_PROBLEM_GAME };
+    const p2p_problem_definition table = { .size = sizeof table,
+                                           .layers = &layer,
+                                           .layer_count = 1,
+                                           .gradient = is_sparse ? ring_of_springs : stiff_operator,
+                                           .flags = trial.problem == SPARSE_MINIMISATION ? 0 : P2P_PROBLEM_GAME };
 
     (void)user, (void)rank;
-    return p2p_problem_callback(out, &table, NULL, P2P_F64);
+    return p2p_problem_new_custom(out, &table, NULL, P2P_F64);
 }
 
 static void

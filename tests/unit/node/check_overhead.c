@@ -54,15 +54,15 @@ static p2p_status
 three_layers(void *user, size_t rank, p2p_problem **out_problem)
 {
     static const p2p_layer layers[] = { { "a", 2, 1, 0, 0 }, { "b", 2, 1, 2, 0 }, { "c", 2, 1, 4, 0 } };
-    const p2p_problem_vt table = { .size = sizeof table,
-                                   .layers = layers,
-                                   .layer_count = 3,
-                                   .grad = gradient,
-                                   .smoothness = SWARM_DIM,
-                                   .convexity = 1 };
+    const p2p_problem_definition table = { .size = sizeof table,
+                                           .layers = layers,
+                                           .layer_count = 3,
+                                           .gradient = gradient,
+                                           .smoothness = SWARM_DIM,
+                                           .strong_convexity = 1 };
 
     (void)user;
-    return p2p_problem_callback(out_problem, &table, (void *)rank, P2P_F64);
+    return p2p_problem_new_custom(out_problem, &table, (void *)rank, P2P_F64);
 }
 
 /* The run must end within this number of simulated seconds. */

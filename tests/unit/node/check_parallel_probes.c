@@ -54,11 +54,11 @@ static p2p_status
 problem_of(void *user, size_t rank, p2p_problem **problem)
 {
     static const p2p_layer layer = { .name = "x", .rows = DIM, .cols = 1 };
-    const p2p_problem_vt table = { .size = sizeof table,
-                                   .layers = &layer,
-                                   .layer_count = 1,
-                                   .flags = current == VI ? P2P_PROBLEM_GAME : 0,
-                                   .grad = evaluate };
+    const p2p_problem_definition table = { .size = sizeof table,
+                                           .layers = &layer,
+                                           .layer_count = 1,
+                                           .flags = current == VI ? P2P_PROBLEM_GAME : 0,
+                                           .gradient = evaluate };
     site *s = &sites[rank];
 
     (void)user;
@@ -69,7 +69,7 @@ problem_of(void *user, size_t rank, p2p_problem **problem)
         for (size_t k = 0; k < DIM; k++)
             s->m[i][k] -= 0.4;
     }
-    return p2p_problem_callback(problem, &table, s, P2P_F64);
+    return p2p_problem_new_custom(problem, &table, s, P2P_F64);
 }
 
 typedef struct {

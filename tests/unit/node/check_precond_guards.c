@@ -48,12 +48,12 @@ static p2p_problem *
 new_problem(const char *set)
 {
     static const p2p_layer whole = { .name = "x", .rows = DIM, .cols = 1, .offset = 0, .flags = 0 };
-    const p2p_problem_vt table = {
-        .size = sizeof table, .layers = &whole, .layer_count = 1, .grad = no_gradient, .set = set
+    const p2p_problem_definition table = {
+        .size = sizeof table, .layers = &whole, .layer_count = 1, .gradient = no_gradient, .set = set
     };
     p2p_problem *made;
 
-    ck_ok(p2p_problem_callback(&made, &table, NULL, P2P_F64));
+    ck_ok(p2p_problem_new_custom(&made, &table, NULL, P2P_F64));
     return made;
 }
 

@@ -56,16 +56,16 @@ static p2p_status
 problem_of(void *user, size_t rank, p2p_problem **problem)
 {
     static const p2p_layer layer = { .name = "x", .rows = SWARM_DIM, .cols = 1 };
-    const p2p_problem_vt table = { .size = sizeof table,
-                                   .layers = &layer,
-                                   .layer_count = 1,
-                                   .grad = gradient,
-                                   .start = start,
-                                   .smoothness = 2,
-                                   .convexity = 1 };
+    const p2p_problem_definition table = { .size = sizeof table,
+                                           .layers = &layer,
+                                           .layer_count = 1,
+                                           .gradient = gradient,
+                                           .start = start,
+                                           .smoothness = 2,
+                                           .strong_convexity = 1 };
 
     (void)user;
-    return p2p_problem_callback(problem, &table, &starts[rank], P2P_F64);
+    return p2p_problem_new_custom(problem, &table, &starts[rank], P2P_F64);
 }
 
 static p2pi_machine *
@@ -436,7 +436,7 @@ START_TEST(all_of_it_works_on_sockets)
             step_nodes();
         ck_assert_double_eq(values[i], 3);
     }
-    ck_ok(p2p_node_keep(nodes[1], data, sizeof data));
+    ck_ok(p2p_node_set_app_state(nodes[1], data, sizeof data));
     while (events[2].round < 200)
         step_nodes();
     ck_assert_double_gt(first[2], 0);
@@ -448,7 +448,7 @@ START_TEST(all_of_it_works_on_sockets)
     while (isnan(first[2]))
         step_nodes();
     ck_assert_double_gt(first[2], 50);
-    ck_assert_uint_eq(p2p_node_kept(nodes[2], back, sizeof back), sizeof data);
+    ck_assert_uint_eq(p2p_node_get_app_state(nodes[2], back, sizeof back), sizeof data);
     ck_assert_str_eq(back, data);
     for (size_t i = 0; i < 3; i++) {
         p2p_node_destroy(&nodes[i]);

@@ -61,12 +61,12 @@ static p2p_status
 problem_of(void *user, size_t rank, p2p_problem **out)
 {
     const p2p_layer layer = { .name = "x", .rows = current->dim, .cols = 1 };
-    const p2p_problem_vt table = {
-        .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = gradient, .flags = current->flags
+    const p2p_problem_definition table = {
+        .size = sizeof table, .layers = &layer, .layer_count = 1, .gradient = gradient, .flags = current->flags
     };
 
     (void)user;
-    return p2p_problem_callback(out, &table, (void *)rank, P2P_F64);
+    return p2p_problem_new_custom(out, &table, (void *)rank, P2P_F64);
 }
 
 /* Turn the diagonal preconditioner that ends at `end` into a valid request for the Hessian. */

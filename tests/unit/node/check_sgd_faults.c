@@ -45,7 +45,7 @@ on_report(void *user, const p2p_report *r)
     ends[r->rank].model = p2pi_check_digest(r->x);
     for (size_t k = 0; k < RAW_DIM && k < r->x.dim; k++)
         ends[r->rank].x[k] = p2p_vec_get(r->x, k);
-    ends[r->rank].checked = r->checked;
+    ends[r->rank].checked = r->included;
     ends[r->rank].objective = p2p_report_has_scores(r) ? r->objective : NAN;
     ends[r->rank].verdict = *r->verdict;
 }
@@ -593,12 +593,12 @@ raw_problem(void *user, size_t rank, p2p_problem **out)
 {
     static double ranks[NODES] = { 0, 1, 2, 3 };
     static const p2p_layer layer = { .name = "x", .rows = RAW_DIM, .cols = 1 };
-    const p2p_problem_vt table = {
-        .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = raw_gradient, .samples = 1000
+    const p2p_problem_definition table = {
+        .size = sizeof table, .layers = &layer, .layer_count = 1, .gradient = raw_gradient, .samples = 1000
     };
 
     (void)user;
-    return p2p_problem_callback(out, &table, &ranks[rank], P2P_F64);
+    return p2p_problem_new_custom(out, &table, &ranks[rank], P2P_F64);
 }
 
 static void

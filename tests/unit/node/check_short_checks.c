@@ -105,12 +105,12 @@ static p2p_status
 chain(void *user, size_t rank, p2p_problem **out)
 {
     static const p2p_layer layer = { .name = "x", .rows = DIM, .cols = 1, .offset = 0, .flags = 0 };
-    const p2p_problem_vt table = {
-        .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = gradient, .smoothness = now->smoothness
+    const p2p_problem_definition table = {
+        .size = sizeof table, .layers = &layer, .layer_count = 1, .gradient = gradient, .smoothness = now->smoothness
     };
 
     (void)user;
-    return p2p_problem_callback(out, &table, (void *)rank, now->type);
+    return p2p_problem_new_custom(out, &table, (void *)rank, now->type);
 }
 
 static void

@@ -73,7 +73,7 @@ END_TEST
  */
 START_TEST(identity_compresses_nothing_or_is_refused)
 {
-    const p2p_entry *entry;
+    const p2p_component_info *entry;
 
     for (size_t i = 0; (entry = p2pi_method_entry(i)) != NULL; i++) {
         char method[64];
@@ -141,7 +141,7 @@ START_TEST(another_protocol_is_refused_by_name)
     char expected[64];
 
     snprintf(expected, sizeof expected, "message of protocol %d: expected %d", P2PI_PROTOCOL + 1, P2PI_PROTOCOL);
-    ck_assert_msg(strstr(neighbours[1].why, expected) != NULL, "%s", neighbours[1].why);
+    ck_assert_msg(strstr(neighbours[1].reason, expected) != NULL, "%s", neighbours[1].reason);
     p2pi_sim_run_destroy(&run);
     p2p_swarm_destroy(&s);
 }
@@ -168,10 +168,10 @@ START_TEST(the_health_shows_a_slow_neighbour_and_the_last_check)
     m = p2pi_sim_run_machine(run, 0);
     ck_ok(p2pi_machine_health_record(m));
     ck_ok(p2pi_health_record_read(p2pi_machine_health(m), &h, neighbours, 2));
-    ck_assert(h.reached == 0 && isnan(h.check_age));
-    while (isnan(h.residual) && p2pi_sim_run_step(run))
+    ck_assert(h.reachable == 0 && isnan(h.check_age));
+    while (isnan(h.optimality) && p2pi_sim_run_step(run))
         ck_ok(p2pi_health_record_read(p2pi_machine_health(m), &h, neighbours, 2));
-    ck_assert(h.reached == 4 && h.check_age == 0 && isnan(h.checkpoint_age));
+    ck_assert(h.reachable == 4 && h.check_age == 0 && isnan(h.checkpoint_age));
     ck_assert_uint_gt(neighbours[1].exchanges, 0);
     ck_assert_uint_gt(neighbours[0].exchanges, 2 * neighbours[1].exchanges);
     checked_at = m->node.now;
@@ -305,9 +305,10 @@ compare_value(void *user, const p2p_report *report)
     p2p_problem *own;
     double value;
 
-    ck_ok(p2p_problem_new(&own, "quadratic:dim=6", NULL, P2P_F64, report->rank, 4, 1));
+    ck_ok(p2p_problem_new_builtin(&own, "quadratic:dim=6", NULL, P2P_F64, report->rank, 4, 1));
     ck_ok(p2p_problem_value(own, report->x, NULL, 0, &value));
-    errors->worst = fmax(errors->worst, isnan(report->value) ? INFINITY : fabs(report->value - value));
+    errors->worst =
+        fmax(errors->worst, isnan(report->local_objective) ? INFINITY : fabs(report->local_objective - value));
     errors->reports++;
     p2p_problem_destroy(&own);
 }
@@ -321,7 +322,7 @@ START_TEST(reports_have_a_value_on_request)
     p2p_swarm *s = swarm_of(4, KEYS("problem=quadratic:dim=6", "seed=1", "rounds=12", "report-every=5"));
     value_errors errors = { 0 };
     p2p_node_config config = {
-        .size = sizeof config, .swarm = s, .on_report = compare_value, .user = &errors, .values = !_i
+        .size = sizeof config, .swarm = s, .on_report = compare_value, .user = &errors, .report_objective = !_i
     };
 
     ck_ok(p2p_swarm_run(&config, "sim", &ideal, NULL, NULL));
@@ -898,17 +899,17 @@ failing_of(void *user, size_t rank, p2p_problem **out_problem)
 {
     static size_t calls;
     static const p2p_layer layer = { .name = "x", .rows = SWARM_DIM, .cols = 1, .offset = 0, .flags = 0 };
-    p2p_problem_vt table = { .size = sizeof table,
-                             .layers = &layer,
-                             .layer_count = 1,
-                             .grad = failing_gradient,
-                             .smoothness = 1,
-                             .convexity = 1 };
+    p2p_problem_definition table = { .size = sizeof table,
+                                     .layers = &layer,
+                                     .layer_count = 1,
+                                     .gradient = failing_gradient,
+                                     .smoothness = 1,
+                                     .strong_convexity = 1 };
 
     calls = 0;
     if (rank != 2)
         return quadratic_of(user, rank, out_problem);
-    return p2p_problem_callback(out_problem, &table, &calls, P2P_F64);
+    return p2p_problem_new_custom(out_problem, &table, &calls, P2P_F64);
 }
 
 /* The 31st gradient of node 2 returns an error. The run reports it, while the other five reach their own optimum. */

@@ -34,12 +34,12 @@ static void
 prepare(size_t dim, const char *set)
 {
     const p2p_layer whole = { .name = "x", .rows = dim, .cols = 1, .offset = 0, .flags = 0 };
-    const p2p_problem_vt table = {
-        .size = sizeof table, .layers = &whole, .layer_count = 1, .grad = no_gradient, .set = set
+    const p2p_problem_definition table = {
+        .size = sizeof table, .layers = &whole, .layer_count = 1, .gradient = no_gradient, .set = set
     };
 
     ck_ok(p2pi_arena_new(&arena));
-    ck_ok(p2p_problem_callback(&problem, &table, NULL, P2P_F64));
+    ck_ok(p2p_problem_new_custom(&problem, &table, NULL, P2P_F64));
     precond = p2pi_precond_in(p2pi_arena_take(arena, p2pi_precond_bytes(dim, true)), dim, true);
     ck_ok(p2pi_sketch_init(&sketch, dim, RANK, 2 * RANK, arena));
 }

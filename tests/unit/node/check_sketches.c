@@ -95,12 +95,12 @@ correlated(void *user, size_t rank, p2p_problem **out)
 {
     static const p2p_layer layer = { .name = "x", .rows = DIM, .cols = 1, .offset = 0, .flags = 0 };
     static const char *const sets[] = { NULL, "box:lo=0,hi=1e9", "l1:lambda=0.5" };
-    const p2p_problem_vt table = {
-        .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = gradient, .set = sets[now->set]
+    const p2p_problem_definition table = {
+        .size = sizeof table, .layers = &layer, .layer_count = 1, .gradient = gradient, .set = sets[now->set]
     };
 
     (void)user;
-    return p2p_problem_callback(out, &table, (void *)rank, now->type);
+    return p2p_problem_new_custom(out, &table, (void *)rank, now->type);
 }
 
 /* The first forgeries hit the fields before the columns, and the later ones a column. */

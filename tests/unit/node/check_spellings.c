@@ -178,7 +178,7 @@ check_equal(const char *family, const char *text, const p2p_spec *plain)
 START_TEST(no_row_depends_on_a_colon_or_on_a_written_default)
 {
     const char *family = p2p_family_name((p2p_family)_i);
-    const p2p_entry *row;
+    const p2p_component_info *row;
     size_t checked = 0;
 
     for (size_t i = 0; (row = p2p_family_entry((p2p_family)_i, i)) != NULL; i++) {

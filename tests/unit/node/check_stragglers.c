@@ -157,18 +157,18 @@ static p2p_status
 drawn_problem(void *user, size_t rank, p2p_problem **problem)
 {
     static const p2p_layer layer = { .name = "x", .rows = SWARM_DIM, .cols = 1, .offset = 0, .flags = 0 };
-    p2p_problem_vt table = {
-        .size = sizeof table, .layers = &layer, .layer_count = 1, .grad = gradient, .convexity = INFINITY
+    p2p_problem_definition table = {
+        .size = sizeof table, .layers = &layer, .layer_count = 1, .gradient = gradient, .strong_convexity = INFINITY
     };
 
     (void)user;
     for (size_t k = 0; k < SWARM_DIM; k++) {
         table.smoothness = fmax(table.smoothness, quadratic.a[rank][k]);
-        table.convexity = fmin(table.convexity, quadratic.a[rank][k]);
+        table.strong_convexity = fmin(table.strong_convexity, quadratic.a[rank][k]);
     }
-    table.convexity *= quadratic.hides < 1;
+    table.strong_convexity *= quadratic.hides < 1;
     table.smoothness *= quadratic.hides < 2;
-    return p2p_problem_callback(problem, &table, (void *)rank, P2P_F64);
+    return p2p_problem_new_custom(problem, &table, (void *)rank, P2P_F64);
 }
 
 /* The mean of the f_i at the result of a node, minus its minimum. */

@@ -401,7 +401,7 @@ is_duplicate(const p2p_option *options, const p2p_option *option)
 /* _i selects a family, such as the methods or the compressors. A duplicate option could never be set. */
 START_TEST(no_member_has_an_option_twice)
 {
-    const p2p_entry *entry;
+    const p2p_component_info *entry;
 
     for (size_t i = 0; (entry = p2p_family_entry((p2p_family)_i, i)) != NULL; i++)
         for (const p2p_option *o = entry->options; o != NULL && o->key != NULL; o++)

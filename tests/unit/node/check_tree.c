@@ -65,14 +65,14 @@ problem_of(void *user, size_t rank, p2p_problem **problem)
     const p2p_layer layer = {
         .name = "x", .rows = scene.is_long ? LONG_DIM : SWARM_DIM, .cols = 1, .offset = 0, .flags = 0
     };
-    const p2p_problem_vt table = { .size = sizeof table,
-                                   .layers = &layer,
-                                   .layer_count = 1,
-                                   .grad = gradient,
-                                   .convexity = scene.hides_mu ? 0 : 0.01 * scene.unit };
+    const p2p_problem_definition table = { .size = sizeof table,
+                                           .layers = &layer,
+                                           .layer_count = 1,
+                                           .gradient = gradient,
+                                           .strong_convexity = scene.hides_mu ? 0 : 0.01 * scene.unit };
 
     (void)user;
-    return p2p_problem_callback(problem, &table, (void *)rank, scene.type);
+    return p2p_problem_new_custom(problem, &table, (void *)rank, scene.type);
 }
 
 /* Returns entry k of the optimum of the first nodes, by bisection. */

@@ -180,14 +180,14 @@ notify_neighbours(post_office *self, uint32_t rank, p2pi_link_event event)
 p2p_status
 office_start(post_office *self, uint32_t rank)
 {
-    self->tables[rank] = (p2p_table_config){ .size = sizeof *self->tables, .limits = self->limits };
+    self->tables[rank] = (p2p_data_config){ .size = sizeof *self->tables, .limits = self->limits };
     p2p_node_config config = { .size = sizeof config,
                                .swarm = self->swarm,
                                .rank = rank,
                                .on_log = self->on_log,
                                .on_ask = self->on_ask,
                                .user = self->user,
-                               .table = &self->tables[rank],
+                               .data = &self->tables[rank],
                                .identity = self->identities != NULL ? &self->identities[rank] : NULL };
     p2p_status st = p2pi_machine_new(&self->machine[rank], &config,
                                      (p2pi_machine_setup){ .session = ++self->session[rank], .pool = self->pool });

@@ -26,9 +26,9 @@ typedef struct post_office {
     p2p_log_fn *on_log; /* NULL: no log */
     p2p_ask_fn *on_ask; /* NULL: the nodes do not reply to enquiries */
     void *user;
-    const p2p_identity *identities;            /* by rank; NULL: the nodes have no keys */
-    const char *limits;                        /* privacy limits of the nodes that start next, such as "rows=1" */
-    p2p_table_config tables[OFFICE_NODES_MAX]; /* with the limits at the start of each node */
+    const p2p_identity *identities;           /* by rank; NULL: the nodes have no keys */
+    const char *limits;                       /* privacy limits of the nodes that start next, such as "rows=1" */
+    p2p_data_config tables[OFFICE_NODES_MAX]; /* with the limits at the start of each node */
     p2pi_pool *pool;
     p2pi_machine *machine[OFFICE_NODES_MAX]; /* NULL: it does not run */
     uint32_t session[OFFICE_NODES_MAX];      /* how often each node has been started */

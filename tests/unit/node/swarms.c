@@ -65,17 +65,17 @@ p2p_status
 quadratic_of(void *user, size_t rank, p2p_problem **out)
 {
     static const p2p_layer layer = { .name = "x", .rows = SWARM_DIM, .cols = 1, .offset = 0, .flags = 0 };
-    p2p_problem_vt table = {
+    p2p_problem_definition table = {
         .size = sizeof table,
         .layers = &layer,
         .layer_count = 1,
-        .grad = gradient,
+        .gradient = gradient,
         .smoothness = curvature(rank),
-        .convexity = curvature(rank),
+        .strong_convexity = curvature(rank),
     };
 
     (void)user;
-    return p2p_problem_callback(out, &table, (void *)rank, P2P_F64);
+    return p2p_problem_new_custom(out, &table, (void *)rank, P2P_F64);
 }
 
 void

@@ -127,7 +127,7 @@ open_problem(const char *spec, p2p_dtype type)
         rows = cells;
     else if (strncmp(spec, "poisson", 7) == 0)
         rows = counts;
-    ck_ok(p2p_problem_new(&problem, spec, generates_data ? NULL : rows, type, RANK, NODES, SEED));
+    ck_ok(p2p_problem_new_builtin(&problem, spec, generates_data ? NULL : rows, type, RANK, NODES, SEED));
     ck_assert_uint_le(p2p_problem_dim(problem), DIM_MAX);
     return problem;
 }
@@ -336,8 +336,9 @@ START_TEST(networks_take_sparse_rows)
     ck_ok(p2p_data_from_dense(&sets[0], FEW, FEATURES, thin, labels));
     ck_ok(p2p_data_from_dense(&sets[1], FEW, FEATURES, thick, labels));
     for (int i = 0; i < 2; i++)
-        ck_ok(p2p_problem_new(&problems[i], "mlp:hidden=4,weights=samples", sets[i], P2P_F64, RANK, NODES, SEED));
-    ck_ok(p2p_problem_new(&floats, "mlp:hidden=4,weights=samples", sets[0], P2P_F32, RANK, NODES, SEED));
+        ck_ok(p2p_problem_new_builtin(&problems[i], "mlp:hidden=4,weights=samples", sets[i], P2P_F64, RANK, NODES,
+                                      SEED));
+    ck_ok(p2p_problem_new_builtin(&floats, "mlp:hidden=4,weights=samples", sets[0], P2P_F32, RANK, NODES, SEED));
     d = p2p_problem_dim(floats);
     point(problems[0], 5, x);
     for (size_t i = 0; i < d; i++)

@@ -31,7 +31,7 @@ new_problem(p2p_problem **out, const char *spec, const p2p_data *data)
 {
     enum { RANK = 0, NODES = 1, SEED = 1 };
 
-    return p2p_problem_new(out, spec, data, P2P_F64, RANK, NODES, SEED);
+    return p2p_problem_new_builtin(out, spec, data, P2P_F64, RANK, NODES, SEED);
 }
 
 static p2p_problem *
@@ -85,9 +85,9 @@ START_TEST(what_a_problem_needs)
     ck_fails(new_problem(&problem, "ridge", NULL), P2P_EINVAL, "problem \"ridge\": needs a data set");
     ck_fails(new_problem(&problem, "quadratic:mu=2,L=1", NULL), P2P_EINVAL,
              "problem \"quadratic\": mu=2, L=1: expected mu of at most L");
-    ck_fails(p2p_problem_new(&problem, "quadratic", NULL, P2P_F64, 3, 3, 1), P2P_EINVAL,
+    ck_fails(p2p_problem_new_builtin(&problem, "quadratic", NULL, P2P_F64, 3, 3, 1), P2P_EINVAL,
              "node 3 of 3: expected a node below the number of nodes");
-    ck_fails(p2p_problem_new(&problem, "quadratic", NULL, P2P_F64, 0, 0, 1), P2P_EINVAL, "node 0 of 0");
+    ck_fails(p2p_problem_new_builtin(&problem, "quadratic", NULL, P2P_F64, 0, 0, 1), P2P_EINVAL, "node 0 of 0");
 }
 END_TEST
 
@@ -309,12 +309,12 @@ START_TEST(weights_by_samples_give_the_pooled_problem)
     for (size_t i = 0; i < N; i++) {
         p2p_problem *problem, *unweighted;
 
-        ck_ok(p2p_problem_new(&problem, "logistic:weights=samples", parts[i], P2P_F64, i, N, 1));
+        ck_ok(p2p_problem_new_builtin(&problem, "logistic:weights=samples", parts[i], P2P_F64, i, N, 1));
         ck_ok(p2p_problem_grad(problem, at, NULL, 0, out));
         ck_ok(p2p_problem_value(problem, at, NULL, 0, &part));
         total += part / N;
         p2p_vec_axpy((p2p_vec){ sum, FEATURES, P2P_F64 }, 1.0 / N, p2p_view_of(out));
-        ck_ok(p2p_problem_new(&unweighted, "logistic", parts[i], P2P_F64, i, N, 1));
+        ck_ok(p2p_problem_new_builtin(&unweighted, "logistic", parts[i], P2P_F64, i, N, 1));
         ck_ok(p2p_problem_constants(problem, &l, &mu));
         ck_ok(p2p_problem_constants(unweighted, &plain, &part));
         ck_assert_double_eq_tol(l, plain * N * (double)p2p_data_rows(parts[i]) / ROWS, 1e-14);
@@ -368,7 +368,7 @@ START_TEST(quadratics_have_their_closed_solution)
     double zero[D] = { 0 }, h[D * D], g[D], weight[D] = { 0 }, x[D] = { 0 }, sum[D] = { 0 }, l, mu;
 
     for (size_t i = 0; i < N; i++) {
-        ck_ok(p2p_problem_new(&parts[i], "quadratic:mu=2,L=50,dim=6", NULL, P2P_F64, i, N, 3));
+        ck_ok(p2p_problem_new_builtin(&parts[i], "quadratic:mu=2,L=50,dim=6", NULL, P2P_F64, i, N, 3));
         ck_ok(p2p_problem_hessian(parts[i], (p2p_view){ zero, D, P2P_F64 }, h));
         ck_ok(p2p_problem_grad(parts[i], (p2p_view){ zero, D, P2P_F64 }, NULL, 0, (p2p_vec){ g, D, P2P_F64 }));
         ck_ok(p2p_problem_constants(parts[i], &l, &mu));
@@ -397,7 +397,7 @@ START_TEST(quadratics_are_the_documented_draws)
     double h[10 * 10], x[10] = { 0 };
     p2p_problem *problem;
 
-    ck_ok(p2p_problem_new(&problem, "quadratic:dim=10", NULL, P2P_F64, 0, 6, 1));
+    ck_ok(p2p_problem_new_builtin(&problem, "quadratic:dim=10", NULL, P2P_F64, 0, 6, 1));
     ck_ok(p2p_problem_hessian(problem, (p2p_view){ x, 10, P2P_F64 }, h));
     for (size_t k = 0; k < 3; k++)
         ck_assert(h[k * 10 + k] == expected[k]);
@@ -412,8 +412,8 @@ START_TEST(consensus_starts_apart)
     double x[20], y[20], l, mu;
     float z[20];
 
-    ck_ok(p2p_problem_new(&a, "consensus", NULL, P2P_F64, 0, 2, 1));
-    ck_ok(p2p_problem_new(&b, "consensus", NULL, P2P_F32, 1, 2, 1));
+    ck_ok(p2p_problem_new_builtin(&a, "consensus", NULL, P2P_F64, 0, 2, 1));
+    ck_ok(p2p_problem_new_builtin(&b, "consensus", NULL, P2P_F32, 1, 2, 1));
     ck_ok(p2p_problem_start(a, (p2p_vec){ x, 20, P2P_F64 }));
     ck_ok(p2p_problem_start(b, (p2p_vec){ z, 20, P2P_F32 }));
     p2p_vec_convert((p2p_vec){ y, 20, P2P_F64 }, (p2p_view){ z, 20, P2P_F32 });
@@ -437,16 +437,16 @@ START_TEST(consensus_takes_rows_of_a_file)
     ck_ok(p2p_data_from_dense(&whole, 2, 3, rows, labels));
     ck_ok(p2p_data_split(whole, NULL, 2, parts));
     for (size_t i = 0; i < 2; i++) {
-        ck_ok(p2p_problem_new(&problem, "consensus", parts[i], P2P_F64, i, 2, 1));
+        ck_ok(p2p_problem_new_builtin(&problem, "consensus", parts[i], P2P_F64, i, 2, 1));
         ck_assert_uint_eq(p2p_problem_dim(problem), 4);
         ck_ok(p2p_problem_start(problem, (p2p_vec){ x, 4, P2P_F64 }));
         ck_assert(x[0] == labels[i]);
         ck_assert_mem_eq(x + 1, rows + 3 * i, 3 * sizeof *x);
         p2p_problem_destroy(&problem);
     }
-    ck_fails(p2p_problem_new(&problem, "consensus:dim=5", parts[0], P2P_F64, 0, 2, 1), P2P_EINVAL,
+    ck_fails(p2p_problem_new_builtin(&problem, "consensus:dim=5", parts[0], P2P_F64, 0, 2, 1), P2P_EINVAL,
              "dim=5: the rows of the data have 4 entries");
-    ck_fails(p2p_problem_new(&problem, "consensus", whole, P2P_F64, 0, 3, 1), P2P_EINVAL,
+    ck_fails(p2p_problem_new_builtin(&problem, "consensus", whole, P2P_F64, 0, 3, 1), P2P_EINVAL,
              "2 rows of data for 3 nodes: expected one row per node");
     p2p_data_destroy(&parts[0]);
     p2p_data_destroy(&parts[1]);
@@ -559,15 +559,15 @@ quartic_value(void *user, p2p_view x, const size_t *idx, size_t count, double *v
 
 static const p2p_layer user_layers[] = { { .name = "A", .rows = 2, .cols = 3, .offset = 0, .flags = P2P_LAYER_DECAY },
                                          { .name = "b", .rows = 2, .cols = 1, .offset = 6 } };
-static const p2p_problem_vt user_table = {
-    .size = sizeof(p2p_problem_vt),
+static const p2p_problem_definition user_table = {
+    .size = sizeof(p2p_problem_definition),
     .layers = user_layers,
     .layer_count = 2,
     .samples = 10,
-    .grad = quartic_grad,
-    .value = quartic_value,
+    .gradient = quartic_grad,
+    .objective = quartic_value,
     .smoothness = 12,
-    .convexity = 0.5,
+    .strong_convexity = 0.5,
 };
 
 /*
@@ -584,7 +584,7 @@ START_TEST(a_users_problem_is_called)
     const p2p_layer *layers;
     size_t count, beyond = 10;
 
-    ck_ok(p2p_problem_callback(&problem, &user_table, &state, type));
+    ck_ok(p2p_problem_new_custom(&problem, &user_table, &state, type));
     ck_assert_uint_eq(p2p_problem_dim(problem), 8);
     p2p_problem_layers(problem, &count, &layers);
     ck_assert(count == 2 && layers != user_layers);
@@ -648,13 +648,13 @@ user_regulariser(void *user, p2p_view x, double *psi)
 START_TEST(a_user_may_offer_more)
 {
     user_state state = { 0 };
-    p2p_problem_vt table = user_table;
+    p2p_problem_definition table = user_table;
     p2p_problem *problem;
     double at[8], out[8], psi = 1;
     const p2p_vec x = { at, 8, P2P_F64 }, h = { out, 8, P2P_F64 };
 
     p2p_vec_fill(x, 0.5);
-    ck_ok(p2p_problem_callback(&problem, &table, &state, P2P_F64));
+    ck_ok(p2p_problem_new_custom(&problem, &table, &state, P2P_F64));
     ck_ok(p2p_problem_regulariser(problem, p2p_view_of(x), &psi));
     ck_assert(psi == 0 && !(p2p_problem_flags(problem) & P2P_PROBLEM_PROX));
     p2p_problem_destroy(&problem);
@@ -662,7 +662,7 @@ START_TEST(a_user_may_offer_more)
     table.hvp = user_hvp;
     table.prox = user_prox;
     table.regulariser = user_regulariser;
-    ck_ok(p2p_problem_callback(&problem, &table, &state, P2P_F64));
+    ck_ok(p2p_problem_new_custom(&problem, &table, &state, P2P_F64));
     ck_assert(p2p_problem_flags(problem) & P2P_PROBLEM_PROX);
     ck_ok(p2p_problem_hvp(problem, p2p_view_of(x), p2p_view_of(x), h));
     ck_assert(out[7] == 1.5);
@@ -694,7 +694,7 @@ START_TEST(a_user_says_where_to_start)
 {
     const p2p_dtype type = _i == 0 ? P2P_F32 : P2P_F64;
     user_state state = { 0 };
-    p2p_problem_vt table = user_table;
+    p2p_problem_definition table = user_table;
     p2p_problem *problem;
     double memory[8];
     const p2p_vec x = { memory, 8, type };
@@ -702,7 +702,7 @@ START_TEST(a_user_says_where_to_start)
 
     table.start = user_start;
     table.set = "box:lo=-1,hi=1";
-    ck_ok(p2p_problem_callback(&problem, &table, &state, type));
+    ck_ok(p2p_problem_new_custom(&problem, &table, &state, type));
     p2p_vec_fill(x, 0.5);
     ck_ok(p2p_problem_start(problem, x));
     for (size_t i = 0; i < 8; i++)
@@ -717,24 +717,24 @@ START_TEST(a_users_table_is_checked)
 {
     static const p2p_layer gap[] = { { .name = "A", .rows = 2, .cols = 3, .offset = 0 },
                                      { .name = "b", .rows = 2, .cols = 1, .offset = 7 } };
-    p2p_problem_vt table = user_table;
+    p2p_problem_definition table = user_table;
     p2p_problem *problem;
     double value, x[8] = { 0 };
 
     table.size = 8;
-    ck_fails(p2p_problem_callback(&problem, &table, NULL, P2P_F64), P2P_EINVAL,
+    ck_fails(p2p_problem_new_custom(&problem, &table, NULL, P2P_F64), P2P_EINVAL,
              "problem vtable: size 8: expected sizeof");
     table = user_table;
-    table.grad = NULL;
-    ck_fails(p2p_problem_callback(&problem, &table, NULL, P2P_F64), P2P_EINVAL,
-             "grad and at least one layer are required");
+    table.gradient = NULL;
+    ck_fails(p2p_problem_new_custom(&problem, &table, NULL, P2P_F64), P2P_EINVAL,
+             "gradient and at least one layer are required");
     table = user_table;
     table.layers = gap;
-    ck_fails(p2p_problem_callback(&problem, &table, NULL, P2P_F64), P2P_EINVAL,
+    ck_fails(p2p_problem_new_custom(&problem, &table, NULL, P2P_F64), P2P_EINVAL,
              "problem vtable: layer 1: expected a name, rows and cols, and offset 6");
     table = user_table;
-    table.value = NULL;
-    ck_ok(p2p_problem_callback(&problem, &table, NULL, P2P_F64));
+    table.objective = NULL;
+    ck_ok(p2p_problem_new_custom(&problem, &table, NULL, P2P_F64));
     ck_fails(p2p_problem_value(problem, (p2p_view){ x, 8, P2P_F64 }, NULL, 0, &value), P2P_ENOTSUP,
              "offers no value");
     p2p_problem_destroy(&problem);
@@ -751,12 +751,12 @@ fail_silently(void *user, p2p_vec x)
 
 START_TEST(a_silent_failure_gets_no_stale_message)
 {
-    p2p_problem_vt table = user_table;
+    p2p_problem_definition table = user_table;
     p2p_problem *problem;
     double x[8];
 
     table.start = fail_silently;
-    ck_ok(p2p_problem_callback(&problem, &table, NULL, P2P_F64));
+    ck_ok(p2p_problem_new_custom(&problem, &table, NULL, P2P_F64));
     p2p_fail(P2P_EIO, "an earlier failure");
     ck_fails(p2p_problem_start(problem, (p2p_vec){ x, 8, P2P_F64 }), P2P_EUSER,
              "the user's start: returned -11 (a user callback failed) without calling p2p_fail");
@@ -768,23 +768,23 @@ END_TEST
 START_TEST(tables_of_other_versions_are_accepted)
 {
     struct {
-        p2p_problem_vt table;
+        p2p_problem_definition table;
         size_t future;
     } newer = { user_table, 0 };
-    p2p_problem_vt older = user_table;
+    p2p_problem_definition older = user_table;
     p2p_problem *problem;
     double x[8];
 
     older.start = fail_silently;
-    older.size = offsetof(p2p_problem_vt, start);
-    ck_ok(p2p_problem_callback(&problem, &older, NULL, P2P_F64));
+    older.size = offsetof(p2p_problem_definition, start);
+    ck_ok(p2p_problem_new_custom(&problem, &older, NULL, P2P_F64));
     ck_ok(p2p_problem_start(problem, (p2p_vec){ x, 8, P2P_F64 }));
     p2p_problem_destroy(&problem);
     newer.table.size = sizeof newer;
-    ck_ok(p2p_problem_callback(&problem, &newer.table, NULL, P2P_F64));
+    ck_ok(p2p_problem_new_custom(&problem, &newer.table, NULL, P2P_F64));
     p2p_problem_destroy(&problem);
     newer.future = 1;
-    ck_fails(p2p_problem_callback(&problem, &newer.table, NULL, P2P_F64), P2P_ENOTSUP, "use a newer one");
+    ck_fails(p2p_problem_new_custom(&problem, &newer.table, NULL, P2P_F64), P2P_ENOTSUP, "use a newer one");
 }
 END_TEST
 
@@ -805,7 +805,9 @@ START_TEST(a_block_of_rounding_noise_has_converged)
 {
     static const p2p_layer layers[] = { { .name = "w", .rows = 1, .cols = 1, .offset = 0 },
                                         { .name = "b", .rows = 1, .cols = 1, .offset = 1 } };
-    const p2p_problem_vt table = { .size = sizeof table, .layers = layers, .layer_count = 2, .grad = no_gradient };
+    const p2p_problem_definition table = {
+        .size = sizeof table, .layers = layers, .layer_count = 2, .gradient = no_gradient
+    };
     const double b = _i ? 1e-5 : 1e-17, x[] = { 1, b }, g[] = { 0, b };
     const p2pi_block_sums sums[] = { { .gradient = 0, .change = 1e-6 },
                                      { .gradient = b * b, .change = 1e-6 * b * b } };
@@ -813,7 +815,7 @@ START_TEST(a_block_of_rounding_noise_has_converged)
     p2p_problem *problem;
     p2pi_residual r;
 
-    ck_ok(p2p_problem_callback(&problem, &table, NULL, P2P_F64));
+    ck_ok(p2p_problem_new_custom(&problem, &table, NULL, P2P_F64));
     ck_ok(p2pi_residual_at(problem, (p2p_view){ x, 2, P2P_F64 }, (p2p_view){ g, 2, P2P_F64 }, sums, NULL, 1,
                            (p2p_vec){ work, 2, P2P_F64 }, &r));
     ck_assert((r.of_blocks.value < p2pi_residual_goal(problem)) == (_i == 0));

@@ -72,31 +72,31 @@ copy_dense(void)
 static p2p_status
 open_logistic(void)
 {
-    return p2p_problem_new(&made, "logistic:intercept=yes", whole, P2P_F32, 0, 1, 1);
+    return p2p_problem_new_builtin(&made, "logistic:intercept=yes", whole, P2P_F32, 0, 1, 1);
 }
 
 static p2p_status
 open_softmax(void)
 {
-    return p2p_problem_new(&made, "softmax:classes=300", whole, P2P_F64, 0, 1, 1);
+    return p2p_problem_new_builtin(&made, "softmax:classes=300", whole, P2P_F64, 0, 1, 1);
 }
 
 static p2p_status
 open_mlp(void)
 {
-    return p2p_problem_new(&made, "mlp:hidden=3/2/3", whole, P2P_F64, 0, 1, 1);
+    return p2p_problem_new_builtin(&made, "mlp:hidden=3/2/3", whole, P2P_F64, 0, 1, 1);
 }
 
 static p2p_status
 open_tiny_gan(void)
 {
-    return p2p_problem_new(&made, "tiny-gan:p=50,samples=100", NULL, P2P_F32, 0, 1, 1);
+    return p2p_problem_new_builtin(&made, "tiny-gan:p=50,samples=100", NULL, P2P_F32, 0, 1, 1);
 }
 
 static p2p_status
 open_quadratic(void)
 {
-    return p2p_problem_new(&made, "quadratic:dim=1000", NULL, P2P_F64, 0, 1, 1);
+    return p2p_problem_new_builtin(&made, "quadratic:dim=1000", NULL, P2P_F64, 0, 1, 1);
 }
 
 static p2p_status
@@ -111,11 +111,11 @@ static p2p_status
 open_callback(void)
 {
     static const p2p_layer layer = { .name = "x", .rows = 9, .cols = 1, .offset = 0, .flags = 0 };
-    static const p2p_problem_vt table = {
-        .size = sizeof table, .layers = &layer, .layer_count = 1, .samples = 3000, .grad = grad
+    static const p2p_problem_definition table = {
+        .size = sizeof table, .layers = &layer, .layer_count = 1, .samples = 3000, .gradient = grad
     };
 
-    return p2p_problem_callback(&made, &table, NULL, P2P_F64);
+    return p2p_problem_new_custom(&made, &table, NULL, P2P_F64);
 }
 
 static p2p_status
@@ -169,7 +169,7 @@ open_all(void)
         labels[j] = (double)(j % 2);
     }
     ck_ok(p2p_data_from_dense(&whole, ROWS, 2, a, labels));
-    ck_ok(p2p_problem_new(&problem, "ridge", whole, P2P_F64, 0, 1, 1));
+    ck_ok(p2p_problem_new_builtin(&problem, "ridge", whole, P2P_F64, 0, 1, 1));
 }
 
 static void

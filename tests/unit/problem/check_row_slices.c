@@ -68,7 +68,7 @@ START_TEST(slices_add_up_to_the_gradient)
     p2p_data *data = data_of(c);
     p2p_problem *problem;
 
-    ck_ok(p2p_problem_new(&problem, c->spec, data, P2P_F64, 0, 1, 0));
+    ck_ok(p2p_problem_new_builtin(&problem, c->spec, data, P2P_F64, 0, 1, 0));
     ck_assert_uint_eq(problem->slices, c->slices);
     const p2p_view at = { x, problem->dim, P2P_F64 };
 
@@ -95,7 +95,7 @@ START_TEST(wide_sparse_data_need_no_partial_sums)
     p2p_data *data = data_of(&(sliced_case){ .rows = 16387, .classes = 2, .spread = 1000 });
     p2p_problem *problem;
 
-    ck_ok(p2p_problem_new(&problem, "logistic", data, P2P_F64, 0, 1, 0));
+    ck_ok(p2p_problem_new_builtin(&problem, "logistic", data, P2P_F64, 0, 1, 0));
     ck_assert_uint_eq(problem->slices, 1);
     p2p_problem_destroy(&problem);
     p2p_data_destroy(&data);
@@ -145,7 +145,7 @@ train(const sliced_case *c, const char *threads)
     ck_ok(p2p_swarm_set(swarm, "tolerance", "1e-9"));
     for (size_t rank = 0; rank < NODES; rank++) {
         ck_ok(p2p_swarm_add(swarm, endpoints[rank], NULL));
-        ck_ok(p2p_problem_new(&run.problems[rank], c->spec, data[rank], P2P_F64, rank, NODES, 0));
+        ck_ok(p2p_problem_new_builtin(&run.problems[rank], c->spec, data[rank], P2P_F64, rank, NODES, 0));
     }
     config.swarm = swarm;
     ck_ok(p2p_swarm_run(&config, "sim", NULL, problem_of, NULL));

@@ -42,7 +42,7 @@ accuracy(p2p_problem *test, const double *w)
 static double
 averaged(p2p_problem *test, double (*w)[DIM], const char *spec)
 {
-    const p2p_shape shape = { DIM, P2P_F64, NODES };
+    const p2p_vector_shape shape = { DIM, P2P_F64, NODES };
     static uint8_t message[16 * DIM];
     double mean[DIM] = { 0 }, got[DIM];
     p2p_compressor *c;
@@ -51,7 +51,7 @@ averaged(p2p_problem *test, double (*w)[DIM], const char *spec)
     ck_ok(p2p_compressor_new(&c, spec, &shape));
     ck_assert_uint_le(p2p_compressor_bound(c), sizeof message);
     for (uint32_t i = 0; i < NODES; i++) {
-        const p2p_env env = { .seed = 9, .node = i, .scale = 1 };
+        const p2p_message_context env = { .seed = 9, .node = i, .scale = 1 };
 
         ck_ok(p2p_compressor_encode(c, (p2p_view){ w[i], DIM, P2P_F64 }, &env, message, sizeof message, &len));
         ck_ok(p2p_compressor_decode(c, &env, message, len, (p2p_vec){ got, DIM, P2P_F64 }));
@@ -76,11 +76,11 @@ START_TEST(averages_know_more_than_nodes)
 
     ck_ok(p2p_data_split(all, rule, NODES, parts));
     ck_ok(p2p_data_validation(all, rule, NODES, &held_out));
-    ck_ok(p2p_problem_new(&test, problem, held_out, P2P_F64, 0, 1, 7));
+    ck_ok(p2p_problem_new_builtin(&test, problem, held_out, P2P_F64, 0, 1, 7));
     for (size_t i = 0; i < NODES; i++) {
         p2p_problem *own;
 
-        ck_ok(p2p_problem_new(&own, problem, parts[i], P2P_F64, i, NODES, 7));
+        ck_ok(p2p_problem_new_builtin(&own, problem, parts[i], P2P_F64, i, NODES, 7));
         ck_ok(p2p_problem_start(own, (p2p_vec){ w[i], DIM, P2P_F64 }));
         ck_ok(p2p_problem_grad(own, (p2p_view){ w[i], DIM, P2P_F64 }, NULL, 0, (p2p_vec){ g, DIM, P2P_F64 }));
         ck_assert_double_lt(p2p_vec_norm2((p2p_view){ g, DIM, P2P_F64 }), 1e-12);
@@ -112,7 +112,7 @@ START_TEST(features_are_scaled_by_their_range)
         p2p_problem *problem;
 
         ck_ok(p2p_data_from_dense(&data, 5, 2, a[0], labels));
-        ck_ok(p2p_problem_new(&problem, "rvfl:hidden=20,lambda=1", data, P2P_F64, 0, 1, 7));
+        ck_ok(p2p_problem_new_builtin(&problem, "rvfl:hidden=20,lambda=1", data, P2P_F64, 0, 1, 7));
         ck_ok(p2p_problem_start(problem, (p2p_vec){ w[i], 40, P2P_F64 }));
         p2p_problem_destroy(&problem);
         p2p_data_destroy(&data);
@@ -148,7 +148,7 @@ START_TEST(shards_of_a_file_have_the_range_of_all)
     }
     ck_ok(p2p_data_read(&set[2], "x.svm", &last));
     for (int i = 0; i < 3; i++) {
-        ck_ok(p2p_problem_new(&problem, "rvfl:hidden=20,lambda=1", set[i], P2P_F64, 1, 2, 7));
+        ck_ok(p2p_problem_new_builtin(&problem, "rvfl:hidden=20,lambda=1", set[i], P2P_F64, 1, 2, 7));
         ck_ok(p2p_problem_start(problem, (p2p_vec){ w[i], 40, P2P_F64 }));
         p2p_problem_destroy(&problem);
         ck_assert_mem_eq(w[i], w[0], sizeof w[0]);
@@ -164,7 +164,7 @@ readout_of(const char *spec, p2p_data *data, double w[40])
 {
     p2p_problem *problem;
 
-    ck_ok(p2p_problem_new(&problem, spec, data, P2P_F64, 0, 1, 7));
+    ck_ok(p2p_problem_new_builtin(&problem, spec, data, P2P_F64, 0, 1, 7));
     ck_ok(p2p_problem_start(problem, (p2p_vec){ w, 40, P2P_F64 }));
     p2p_problem_destroy(&problem);
 }

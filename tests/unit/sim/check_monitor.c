@@ -53,7 +53,7 @@ report(size_t rank, uint32_t round, double a, double b, p2p_end end)
                      .round = round,
                      .x = { x, DIM, P2P_F64 },
                      .bits_sent = 10 * (rank + 1),
-                     .residual = NAN,
+                     .optimality = NAN,
                      .seconds = (double)rank,
                      .end = end };
 

@@ -58,7 +58,7 @@ record(size_t rank, uint32_t t, p2p_neighbour_state state)
                                 .compute = 0.5 * t,
                                 .encode = 0.125 * t,
                                 .decode = 0.25 * t };
-    const p2p_neighbour n = { .state = state, .bytes_out = 1000 * t, .bytes_in = 500 * t };
+    const p2p_neighbour n = { .state = state, .bytes_sent = 1000 * t, .bytes_received = 500 * t };
 
     swarm_view_take(view, &health, (p2p_neighbour[]){ n, n }, t);
 }
@@ -162,7 +162,7 @@ START_TEST(replies_are_checked)
     for (size_t i = 0; i < sizeof invalid / sizeof *invalid; i++)
         ck_assert_int_eq(node_health_parse(invalid[i], &health, &n, (p2p_share[2]){ 0 }), P2P_EPROTO);
     ck_assert_int_eq(node_health_parse(REPLY(NEIGHBOUR("absent")), &health, &n, (p2p_share[2]){ 0 }), P2P_OK);
-    ck_assert(health.rank == 2 && health.running && n.state == P2P_NEIGHBOUR_ABSENT && n.bytes_in == 2);
+    ck_assert(health.rank == 2 && health.running && n.state == P2P_NEIGHBOUR_ABSENT && n.bytes_received == 2);
 }
 END_TEST
 

@@ -4,7 +4,7 @@
 #include "common/option_names.h"
 
 static const char *const messages[][2] = {
-    { "agree to this with `allow_unmasked`; see", "agree to this with --allow-disclosure; see" },
+    { "agree to this with `allow_disclosure`; see", "agree to this with --allow-disclosure; see" },
     { "`mixing` metropolis (`mixing` file keeps them)", "--mixing metropolis (--mixing file keeps them)" },
     { "too slow for `round-timeout`", "too slow for --round-timeout" },
     { "expected a join with the member `data`", "expected p2popt join TICKET FILE" },

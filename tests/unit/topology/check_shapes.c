@@ -48,7 +48,7 @@ START_TEST(shapes_have_their_edges)
 END_TEST
 
 static int
-is_generated(const p2p_entry *entry)
+is_generated(const p2p_component_info *entry)
 {
     return strcmp(entry->name, "file") != 0 && strcmp(entry->name, "sample") != 0 &&
            strcmp(entry->name, "periodic") != 0 && strcmp(entry->name, "edges") != 0;
@@ -56,7 +56,7 @@ is_generated(const p2p_entry *entry)
 
 /* Returns whether the graph is static and undirected, because mixing rules apply only to such graphs. */
 static int
-is_steady(const p2p_entry *entry)
+is_steady(const p2p_component_info *entry)
 {
     p2p_topology *t = topology_of(entry->name, NULL, 1);
     unsigned traits = p2p_topology_traits(t);
@@ -67,7 +67,7 @@ is_steady(const p2p_entry *entry)
 
 START_TEST(one_and_two_nodes_work_everywhere)
 {
-    const p2p_entry *entry;
+    const p2p_component_info *entry;
 
     for (size_t g = 0; (entry = p2pi_topology_entry(g)) != NULL; g++)
         for (size_t n = 1; n <= 2 && is_generated(entry); n++) {
@@ -90,7 +90,7 @@ END_TEST
 /* Every generator at every small size that suits it, under every rule. */
 START_TEST(every_w_is_symmetric_and_doubly_stochastic)
 {
-    const p2p_entry *shape, *rule;
+    const p2p_component_info *shape, *rule;
 
     for (size_t g = 0; (shape = p2pi_topology_entry(g)) != NULL; g++)
         for (size_t r = 0; is_generated(shape) && is_steady(shape) && (rule = p2pi_mixing_entry(r)) != NULL; r++)

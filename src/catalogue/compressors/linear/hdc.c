@@ -33,7 +33,7 @@ typedef struct {
 } superposition;
 
 static p2p_random
-open_keys(const p2pi_projection *self, const p2p_env *env)
+open_keys(const p2pi_projection *self, const p2p_message_context *env)
 {
     const superposition *w = (const superposition *)self;
     p2p_random r = p2pi_draw_shared(env, self->comp);
@@ -70,7 +70,7 @@ run_length(const superposition *w, size_t i, size_t end)
 
 /* Cells are cleared just before their first use, while they are in the cache. */
 static void
-hdc_project_entries(p2pi_projection *self, const p2p_env *env, p2p_view x, double *out)
+hdc_project_entries(p2pi_projection *self, const p2p_message_context *env, p2p_view x, double *out)
 {
     const superposition *w = (const superposition *)self;
     p2p_random r = open_keys(self, env);
@@ -96,13 +96,13 @@ hdc_project_entries(p2pi_projection *self, const p2p_env *env, p2p_view x, doubl
 }
 
 static void
-hdc_project(p2pi_projection *self, const p2p_env *env, const double *x, double *out)
+hdc_project(p2pi_projection *self, const p2p_message_context *env, const double *x, double *out)
 {
     hdc_project_entries(self, env, (p2p_view){ x, self->shape.dim, P2P_F64 }, out);
 }
 
 static void
-hdc_restore(p2pi_projection *self, const p2p_env *env, const double *in, double *y)
+hdc_restore(p2pi_projection *self, const p2p_message_context *env, const double *in, double *y)
 {
     const superposition *w = (const superposition *)self;
     p2p_random r = open_keys(self, env);
@@ -144,7 +144,7 @@ hdc_open(p2pi_codec *c, p2pi_arena *arena)
                                       .count = ((rows - 1) / w->ratio + 1) * w->cols };
     p2pi_unbiased(&c->info.constants, (double)w->ratio - 1);
     if (w->shared)
-        c->info.constants.traits |= P2P_SHARED | P2P_LINEAR;
+        c->info.constants.traits |= P2P_COMPRESSOR_SHARED | P2P_COMPRESSOR_LINEAR;
     p2pi_projection_open(c, arena);
     return P2P_OK;
 }

@@ -44,7 +44,7 @@ next_signs(p2p_random *r, size_t d, double *row)
 
 /* out = A x / sqrt m. The rows of A are drawn one at a time, so that the matrix is never stored. */
 static void
-rademacher_project(p2pi_projection *self, const p2p_env *env, const double *x, double *out)
+rademacher_project(p2pi_projection *self, const p2p_message_context *env, const double *x, double *out)
 {
     const jl_work *w = (const jl_work *)self;
     p2p_random r = p2pi_draw_shared(env, self->comp);
@@ -59,7 +59,7 @@ rademacher_project(p2pi_projection *self, const p2p_env *env, const double *x, d
 
 /* y = A' in / sqrt m, redrawing the rows of A from the shared random stream. */
 static void
-rademacher_restore(p2pi_projection *self, const p2p_env *env, const double *in, double *y)
+rademacher_restore(p2pi_projection *self, const p2p_message_context *env, const double *in, double *y)
 {
     const jl_work *w = (const jl_work *)self;
     p2p_random r = p2pi_draw_shared(env, self->comp);
@@ -78,7 +78,7 @@ rademacher_restore(p2pi_projection *self, const p2p_env *env, const double *in, 
 /* ---- srht */
 
 static void
-draw_kept(p2pi_projection *self, const p2p_env *env)
+draw_kept(p2pi_projection *self, const p2p_message_context *env)
 {
     jl_work *w = (jl_work *)self;
     p2p_random r = p2pi_draw_shared(env, self->comp + SUBSET);
@@ -88,7 +88,7 @@ draw_kept(p2pi_projection *self, const p2p_env *env)
 
 /* out = N/m times the m kept entries of H D x / sqrt N, with x padded by zeros to length N. */
 static void
-srht_project(p2pi_projection *self, const p2p_env *env, const double *x, double *out)
+srht_project(p2pi_projection *self, const p2p_message_context *env, const double *x, double *out)
 {
     jl_work *w = (jl_work *)self;
     p2p_random signs = p2pi_draw_shared(env, self->comp);
@@ -106,7 +106,7 @@ srht_project(p2pi_projection *self, const p2p_env *env, const double *x, double 
 
 /* y = the first d entries of D H z / sqrt N, where z holds `in` at the kept positions and 0 elsewhere. */
 static void
-srht_restore(p2pi_projection *self, const p2p_env *env, const double *in, double *y)
+srht_restore(p2pi_projection *self, const p2p_message_context *env, const double *in, double *y)
 {
     jl_work *w = (jl_work *)self;
     p2p_random signs = p2pi_draw_shared(env, self->comp);
@@ -144,7 +144,8 @@ jl_open(p2pi_codec *c, p2pi_arena *arena)
                                       .count = m };
     w->row = p2pi_arena_array(arena, n, sizeof *w->row);
     w->kept = p2pi_arena_array(arena, m, sizeof *w->kept);
-    c->info.constants.traits = P2P_UNBIASED | P2P_LINEAR | P2P_SHARED | P2P_RANDOM;
+    c->info.constants.traits =
+        P2P_COMPRESSOR_UNBIASED | P2P_COMPRESSOR_LINEAR | P2P_COMPRESSOR_SHARED | P2P_COMPRESSOR_RANDOM;
     c->info.constants.omega = o->kind == RADEMACHER ? ((double)d - 1) / (double)m : (double)n / (double)m - 1;
     p2pi_projection_open(c, arena);
     return o->kind == SRHT ? p2pi_subset_open(&w->subset, n, m, arena) : P2P_OK;

@@ -70,7 +70,8 @@ p2pi_low_rank_open(p2pi_codec *c, p2pi_arena *arena, const p2pi_low_rank_vt *vt)
     dense = p2pi_reals_frame_bytes(&self->dense);
     self->whole = self->factors.count >= d;
     c->info.bound = (factors > dense ? factors : dense) + P2PI_BITS_SPARE;
-    c->info.constants.traits = P2P_STATEFUL | (self->memory == P2PI_MEMORY_NONE ? P2P_ADAPTIVE : 0);
+    c->info.constants.traits =
+        P2P_COMPRESSOR_STATEFUL | (self->memory == P2PI_MEMORY_NONE ? P2P_COMPRESSOR_ADAPTIVE : 0);
     allocate_buffers(self, c, arena);
     if (self->memory != P2PI_MEMORY_NONE)
         p2pi_keep_state(c, "e", self->v);
@@ -107,7 +108,8 @@ p2pi_orthonormalise(double *m, size_t n, size_t columns)
 
 /* Fill m with standard normal numbers, which are drawn row by row but stored column by column. */
 void
-p2pi_low_rank_normals(const p2p_env *env, uint32_t node, uint32_t round, size_t rows, size_t columns, double *m)
+p2pi_low_rank_normals(const p2p_message_context *env, uint32_t node, uint32_t round, size_t rows, size_t columns,
+                      double *m)
 {
     p2p_random r = p2p_random_open(env->seed, node, round, P2P_STREAM_INIT);
     double pair[2];
@@ -126,14 +128,14 @@ p2pi_low_rank_normals(const p2p_env *env, uint32_t node, uint32_t round, size_t 
  * in the warm-up before round self->start, and for each refresh from that round on.
  */
 bool
-p2pi_low_rank_is_whole(const p2pi_low_rank *self, const p2p_env *env)
+p2pi_low_rank_is_whole(const p2pi_low_rank *self, const p2p_message_context *env)
 {
     return self->whole || env->round < self->start || (self->tau > 0 && (env->round - self->start) % self->tau == 0);
 }
 
 /* Called after a whole message. The warm-up uses no basis, and neither does a codec that never sends factors. */
 void
-p2pi_low_rank_refresh(p2pi_low_rank *self, const p2p_env *env)
+p2pi_low_rank_refresh(p2pi_low_rank *self, const p2p_message_context *env)
 {
     if (self->vt->refresh != NULL && !self->whole && env->round >= self->start)
         self->vt->refresh(self);
@@ -149,7 +151,7 @@ transpose(const double *from, size_t rows, size_t cols, double *to)
 }
 
 p2p_status
-p2pi_low_rank_take(p2pi_low_rank *self, p2p_view x, const p2p_env *env)
+p2pi_low_rank_take(p2pi_low_rank *self, p2p_view x, const p2p_message_context *env)
 {
     if (p2pi_inspection_of(x, P2PI_NORM_NONE).found & P2PI_SCAN_NONFINITE)
         return p2pi_clean_input(x, self->value); /* fails and names the entry */
@@ -164,7 +166,7 @@ p2pi_low_rank_take(p2pi_low_rank *self, p2p_view x, const p2p_env *env)
 
 /* Run the stages without an all-reduce, using the local contribution as the mean. */
 static void
-factor(p2pi_low_rank *self, const p2p_env *env)
+factor(p2pi_low_rank *self, const p2p_message_context *env)
 {
     if (self->vt->factor != NULL) {
         self->vt->factor(self, env);
@@ -192,7 +194,7 @@ read_factors(p2pi_low_rank *self, const uint8_t *buf, size_t len)
 
 /* The sender continues with the factors that receivers get, which are rounded to the wire format. */
 static p2p_status
-encode_factors(p2pi_low_rank *self, const p2p_env *env, uint8_t *buf, size_t *len)
+encode_factors(p2pi_low_rank *self, const p2p_message_context *env, uint8_t *buf, size_t *len)
 {
     const p2p_view reals = { self->reals, self->factors.count, P2P_F64 };
 
@@ -210,7 +212,7 @@ encode_factors(p2pi_low_rank *self, const p2p_env *env, uint8_t *buf, size_t *le
 
 /* Send V itself. The message is decoded again, so that e becomes the rounding error of the wire format. */
 static p2p_status
-encode_whole(p2pi_low_rank *self, const p2p_env *env, uint8_t *buf, size_t *len)
+encode_whole(p2pi_low_rank *self, const p2p_message_context *env, uint8_t *buf, size_t *len)
 {
     P2P_TRY(p2pi_reals_frame_write(&self->dense, p2p_view_of(self->v), buf, len));
     P2P_TRY(p2pi_reals_frame_read(&self->dense, buf, *len, self->value));
@@ -221,7 +223,7 @@ encode_whole(p2pi_low_rank *self, const p2p_env *env, uint8_t *buf, size_t *len)
 
 /* If V is too large for a message, e cannot be recovered from it, and becomes 0. */
 p2p_status
-p2pi_low_rank_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *len)
+p2pi_low_rank_encode(p2pi_codec *c, p2p_view x, const p2p_message_context *env, uint8_t *buf, size_t *len)
 {
     p2pi_low_rank *self = c->work;
     p2p_status st;
@@ -234,7 +236,8 @@ p2pi_low_rank_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf
 }
 
 p2p_status
-p2pi_low_rank_decode(p2pi_codec *c, const p2p_env *env, const uint8_t *buf, size_t len, const p2pi_target *t)
+p2pi_low_rank_decode(p2pi_codec *c, const p2p_message_context *env, const uint8_t *buf, size_t len,
+                     const p2pi_target *t)
 {
     p2pi_low_rank *self = c->work;
     const bool whole = p2pi_low_rank_is_whole(self, env);

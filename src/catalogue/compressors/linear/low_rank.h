@@ -20,15 +20,15 @@ typedef struct p2pi_low_rank p2pi_low_rank;
  */
 typedef struct {
     /** Before the first message. */
-    void (*start)(p2pi_low_rank *self, const p2p_env *env);
-    void (*factor)(p2pi_low_rank *self, const p2p_env *env);
+    void (*start)(p2pi_low_rank *self, const p2p_message_context *env);
+    void (*factor)(p2pi_low_rank *self, const p2p_message_context *env);
     /** Reals of a stage of this round; 0: there is no such stage. */
-    size_t (*count)(const p2pi_low_rank *self, const p2p_env *env, size_t stage);
+    size_t (*count)(const p2pi_low_rank *self, const p2p_message_context *env, size_t stage);
     /** This node's part; the last stage's is a factor. */
-    void (*emit)(p2pi_low_rank *self, const p2p_env *env, size_t stage, double *out);
-    void (*absorb)(p2pi_low_rank *self, const p2p_env *env, size_t stage, const double *mean);
+    void (*emit)(p2pi_low_rank *self, const p2p_message_context *env, size_t stage, double *out);
+    void (*absorb)(p2pi_low_rank *self, const p2p_message_context *env, size_t stage, const double *mean);
     /** Whether the factor of the last stage is P, not Q. */
-    bool (*ends_in_p)(const p2pi_low_rank *self, const p2p_env *env);
+    bool (*ends_in_p)(const p2pi_low_rank *self, const p2p_message_context *env);
     /** After a message of the whole of V, or of its mean over the nodes. */
     void (*refresh)(p2pi_low_rank *self);
 } p2pi_low_rank_vt;
@@ -49,7 +49,7 @@ typedef struct {
 struct p2pi_low_rank {
     const p2pi_low_rank_vt *vt;
     const void *param;
-    p2p_shape shape;
+    p2p_vector_shape shape;
     size_t rows, cols, rank;
     size_t tau;   /* rounds between refreshes; 0: none */
     size_t start; /* round of the first refresh; earlier rounds send the whole of V */
@@ -77,8 +77,8 @@ typedef struct {
 /** Sizes, frames, scratch and the memory. The member's `open` sets tau and adds its state. */
 p2pi_low_rank *p2pi_low_rank_open(p2pi_codec *c, p2pi_arena *arena, const p2pi_low_rank_vt *vt);
 
-p2p_status p2pi_low_rank_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *len);
-p2p_status p2pi_low_rank_decode(p2pi_codec *c, const p2p_env *env, const uint8_t *buf, size_t len,
+p2p_status p2pi_low_rank_encode(p2pi_codec *c, p2p_view x, const p2p_message_context *env, uint8_t *buf, size_t *len);
+p2p_status p2pi_low_rank_decode(p2pi_codec *c, const p2p_message_context *env, const uint8_t *buf, size_t len,
                                 const p2pi_target *t);
 double p2pi_low_rank_nominal(const p2pi_codec *c, const uint8_t *buf, size_t len);
 
@@ -86,11 +86,11 @@ double p2pi_low_rank_nominal(const p2pi_codec *c, const uint8_t *buf, size_t len
 extern const p2pi_scheme p2pi_low_rank_scheme;
 
 /** Whether the round sends the whole of V. */
-bool p2pi_low_rank_is_whole(const p2pi_low_rank *self, const p2p_env *env);
+bool p2pi_low_rank_is_whole(const p2pi_low_rank *self, const p2p_message_context *env);
 /** Call `refresh` of the member if this round has one. V must be the whole message. */
-void p2pi_low_rank_refresh(p2pi_low_rank *self, const p2p_env *env);
+void p2pi_low_rank_refresh(p2pi_low_rank *self, const p2p_message_context *env);
 /** V = x + e, and what comes before the first message. P2P_EINVAL: an entry is not finite. */
-p2p_status p2pi_low_rank_take(p2pi_low_rank *self, p2p_view x, const p2p_env *env);
+p2p_status p2pi_low_rank_take(p2pi_low_rank *self, p2p_view x, const p2p_message_context *env);
 
 /* low_rank_products.c */
 
@@ -118,7 +118,8 @@ p2p_status p2pi_svd_open(p2pi_svd *self, const p2pi_low_rank *m, p2pi_arena *are
 void p2pi_svd_of(p2pi_svd *self, const p2pi_low_rank *m, bool by_left);
 
 /** Standard normals of the init stream. */
-void p2pi_low_rank_normals(const p2p_env *env, uint32_t node, uint32_t round, size_t rows, size_t columns, double *m);
+void p2pi_low_rank_normals(const p2p_message_context *env, uint32_t node, uint32_t round, size_t rows, size_t columns,
+                           double *m);
 
 /* Rows of option tables. */
 #define P2PI_OPTIONS_LOW_RANK                                                                                        \

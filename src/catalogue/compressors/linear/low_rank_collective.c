@@ -10,7 +10,7 @@
 #include <string.h>
 
 static size_t
-count_of(const p2pi_low_rank *self, const p2p_env *env, size_t stage)
+count_of(const p2pi_low_rank *self, const p2p_message_context *env, size_t stage)
 {
     if (p2pi_low_rank_is_whole(self, env))
         return stage == 0 ? self->shape.dim : 0;
@@ -19,7 +19,7 @@ count_of(const p2pi_low_rank *self, const p2p_env *env, size_t stage)
 
 /* A narrow wire format has no sums. */
 static void
-low_rank_stages(p2pi_codec *c, const p2p_env *env)
+low_rank_stages(p2pi_codec *c, const p2p_message_context *env)
 {
     const p2pi_low_rank *self = c->work;
     const p2pi_real real = c->real;
@@ -45,7 +45,7 @@ low_rank_blocks(const p2pi_codec *c, size_t stage)
 }
 
 static p2p_status
-low_rank_emit(p2pi_codec *c, size_t stage, p2p_view x, const p2p_env *env, uint8_t *buf)
+low_rank_emit(p2pi_codec *c, size_t stage, p2p_view x, const p2p_message_context *env, uint8_t *buf)
 {
     p2pi_low_rank *self = c->work;
     const size_t count = c->info.stage[stage].count;
@@ -61,7 +61,7 @@ low_rank_emit(p2pi_codec *c, size_t stage, p2p_view x, const p2p_env *env, uint8
 }
 
 static p2p_status
-low_rank_absorb(p2pi_codec *c, size_t stage, const p2p_env *env, const uint8_t *buf)
+low_rank_absorb(p2pi_codec *c, size_t stage, const p2p_message_context *env, const uint8_t *buf)
 {
     p2pi_low_rank *self = c->work;
     const size_t count = c->info.stage[stage].count;
@@ -76,7 +76,7 @@ low_rank_absorb(p2pi_codec *c, size_t stage, const p2p_env *env, const uint8_t *
 
 /* y -= P Q', with the summand of this node as the factor of the last stage. */
 static void
-subtract_own(p2pi_low_rank *self, const p2p_env *env, p2p_vec y)
+subtract_own(p2pi_low_rank *self, const p2p_message_context *env, p2p_vec y)
 {
     const bool of_p = self->vt->ends_in_p != NULL && self->vt->ends_in_p(self, env);
 
@@ -85,7 +85,7 @@ subtract_own(p2pi_low_rank *self, const p2p_env *env, p2p_vec y)
 
 /* V is the mean, so a compressor that recomputes its basis from it (a refresh) gets the same one at all nodes. */
 static void
-finish_whole(p2pi_low_rank *self, const p2p_env *env, p2p_vec y, p2p_vec residual)
+finish_whole(p2pi_low_rank *self, const p2p_message_context *env, p2p_vec y, p2p_vec residual)
 {
     p2p_vec_copy(y, p2p_view_of(self->v));
     p2pi_low_rank_refresh(self, env);
@@ -95,7 +95,7 @@ finish_whole(p2pi_low_rank *self, const p2p_env *env, p2p_vec y, p2p_vec residua
 }
 
 static p2p_status
-low_rank_finish(p2pi_codec *c, const p2p_env *env, p2p_vec y, p2p_vec residual)
+low_rank_finish(p2pi_codec *c, const p2p_message_context *env, p2p_vec y, p2p_vec residual)
 {
     p2pi_low_rank *self = c->work;
 

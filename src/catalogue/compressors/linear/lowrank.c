@@ -24,7 +24,7 @@ typedef struct {
 /* ---- lowrank */
 
 static void
-best_factors(p2pi_low_rank *self, const p2p_env *env)
+best_factors(p2pi_low_rank *self, const p2p_message_context *env)
 {
     p2pi_svd *svd = &self->svd;
 
@@ -48,7 +48,7 @@ lowrank_open(p2pi_codec *c, p2pi_arena *arena)
     self->memory = P2PI_MEMORY_NONE;
     self->whole = false;
     c->info.states = 0;
-    c->info.constants.traits = P2P_CONTRACTIVE; /* and not stateful */
+    c->info.constants.traits = P2P_COMPRESSOR_CONTRACTIVE; /* and not stateful */
     c->info.constants.delta = (double)self->rank / (double)least;
     c->info.constants.bits_nominal =
         (double)self->factors.count * 8 * (double)p2pi_real_bytes(self->factors.head.real);
@@ -85,7 +85,7 @@ keep_basis(p2pi_low_rank *self)
 
 /* Stage 0 emits the score <b_j' V, w_j> of every basis column, and stage 1 emits b_j' V for the chosen columns. */
 static void
-emit_greedily(p2pi_low_rank *self, const p2p_env *env, size_t stage, double *out)
+emit_greedily(p2pi_low_rank *self, const p2p_message_context *env, size_t stage, double *out)
 {
     greedy *g = (greedy *)self;
     p2p_random r = p2p_random_open(env->seed, 0, env->round, P2P_STREAM_SHARED);
@@ -103,7 +103,7 @@ emit_greedily(p2pi_low_rank *self, const p2p_env *env, size_t stage, double *out
 }
 
 static size_t
-scores_and_factor(const p2pi_low_rank *self, const p2p_env *env, size_t stage)
+scores_and_factor(const p2pi_low_rank *self, const p2p_message_context *env, size_t stage)
 {
     const greedy *g = (const greedy *)self;
 
@@ -118,7 +118,7 @@ scores_and_factor(const p2pi_low_rank *self, const p2p_env *env, size_t stage)
  * other factor.
  */
 static void
-absorb_greedily(p2pi_low_rank *self, const p2p_env *env, size_t stage, const double *mean)
+absorb_greedily(p2pi_low_rank *self, const p2p_message_context *env, size_t stage, const double *mean)
 {
     greedy *g = (greedy *)self;
     double *of_basis = is_wide(self) ? self->p : self->q, *of_matrix = is_wide(self) ? self->q : self->p;
@@ -135,7 +135,7 @@ absorb_greedily(p2pi_low_rank *self, const p2p_env *env, size_t stage, const dou
 }
 
 static bool
-matrix_is_p(const p2pi_low_rank *self, const p2p_env *env)
+matrix_is_p(const p2pi_low_rank *self, const p2p_message_context *env)
 {
     (void)env;
     return !is_wide(self);

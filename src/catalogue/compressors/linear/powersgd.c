@@ -23,7 +23,7 @@ typedef struct {
 } powersgd_param;
 
 static void
-draw_factors(p2pi_low_rank *self, const p2p_env *env)
+draw_factors(p2pi_low_rank *self, const p2p_message_context *env)
 {
     p2pi_low_rank_normals(env, 0, 0, self->rows, self->rank, self->p);
     p2pi_low_rank_normals(env, 1, 0, self->cols, self->rank, self->q);
@@ -32,7 +32,7 @@ draw_factors(p2pi_low_rank *self, const p2p_env *env)
 /* ---- a step of power iteration: P, then Q */
 
 static size_t
-both_factors(const p2pi_low_rank *self, const p2p_env *env, size_t stage)
+both_factors(const p2pi_low_rank *self, const p2p_message_context *env, size_t stage)
 {
     (void)env;
     if (stage >= 2)
@@ -41,7 +41,7 @@ both_factors(const p2pi_low_rank *self, const p2p_env *env, size_t stage)
 }
 
 static void
-emit_step(p2pi_low_rank *self, const p2p_env *env, size_t stage, double *out)
+emit_step(p2pi_low_rank *self, const p2p_message_context *env, size_t stage, double *out)
 {
     const powersgd_param *o = self->param;
 
@@ -55,7 +55,7 @@ emit_step(p2pi_low_rank *self, const p2p_env *env, size_t stage, double *out)
 }
 
 static void
-absorb_step(p2pi_low_rank *self, const p2p_env *env, size_t stage, const double *mean)
+absorb_step(p2pi_low_rank *self, const p2p_message_context *env, size_t stage, const double *mean)
 {
     memcpy(stage == 0 ? self->p : self->q, mean, both_factors(self, env, stage) * sizeof *mean);
     if (stage == 0)
@@ -65,7 +65,7 @@ absorb_step(p2pi_low_rank *self, const p2p_env *env, size_t stage, const double 
 /* ---- P in even rounds, Q in odd ones, or the other way round */
 
 static bool
-renews_p(const p2pi_low_rank *self, const p2p_env *env)
+renews_p(const p2pi_low_rank *self, const p2p_message_context *env)
 {
     const powersgd_param *o = self->param;
 
@@ -73,7 +73,7 @@ renews_p(const p2pi_low_rank *self, const p2p_env *env)
 }
 
 static size_t
-one_factor(const p2pi_low_rank *self, const p2p_env *env, size_t stage)
+one_factor(const p2pi_low_rank *self, const p2p_message_context *env, size_t stage)
 {
     if (stage > 0)
         return 0;
@@ -81,7 +81,7 @@ one_factor(const p2pi_low_rank *self, const p2p_env *env, size_t stage)
 }
 
 static void
-emit_factor(p2pi_low_rank *self, const p2p_env *env, size_t stage, double *out)
+emit_factor(p2pi_low_rank *self, const p2p_message_context *env, size_t stage, double *out)
 {
     (void)stage;
     if (renews_p(self, env)) {
@@ -94,7 +94,7 @@ emit_factor(p2pi_low_rank *self, const p2p_env *env, size_t stage, double *out)
 }
 
 static void
-absorb_factor(p2pi_low_rank *self, const p2p_env *env, size_t stage, const double *mean)
+absorb_factor(p2pi_low_rank *self, const p2p_message_context *env, size_t stage, const double *mean)
 {
     memcpy(renews_p(self, env) ? self->p : self->q, mean, one_factor(self, env, stage) * sizeof *mean);
 }

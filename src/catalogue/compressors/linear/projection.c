@@ -57,9 +57,9 @@ p2pi_projection_open(p2pi_codec *c, p2pi_arena *arena)
     if (c->real != p2pi_real_of(c->shape.type))
         k->omega = rounded_omega(k->omega, p2pi_real_unit(c->real));
     k->bits_nominal = (double)f->count * 8 * (double)p2pi_real_bytes(c->real);
-    c->info.moment = k->traits & P2P_UNBIASED ? 1 + k->omega : NAN;
-    c->info.gain = k->traits & P2P_UNBIASED ? 1 : NAN;
-    if (c->real != p2pi_real_of(c->shape.type) || !(k->traits & P2P_SHARED))
+    c->info.moment = k->traits & P2P_COMPRESSOR_UNBIASED ? 1 + k->omega : NAN;
+    c->info.gain = k->traits & P2P_COMPRESSOR_UNBIASED ? 1 : NAN;
+    if (c->real != p2pi_real_of(c->shape.type) || !(k->traits & P2P_COMPRESSOR_SHARED))
         return;
     c->info.stage[0] = sum_of(self, 0);
     if (self->late > 0)
@@ -74,7 +74,7 @@ entries_of(const p2pi_projection *self)
 
 /* Entries as doubles, clean; the reals of their projection. */
 static p2p_status
-project(p2pi_projection *self, p2p_view x, const p2p_env *env)
+project(p2pi_projection *self, p2p_view x, const p2p_message_context *env)
 {
     const bool clean = p2pi_scan(x) == 0;
 
@@ -93,7 +93,7 @@ reals_of(const p2pi_projection *self)
 
 /* Reconstructs self->value from the reals. An entry that overflows its type makes the message invalid. */
 static p2p_status
-restore(p2pi_projection *self, const p2p_env *env)
+restore(p2pi_projection *self, const p2p_message_context *env)
 {
     size_t bad;
 
@@ -105,7 +105,7 @@ restore(p2pi_projection *self, const p2p_env *env)
 }
 
 static p2p_status
-projection_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *len)
+projection_encode(p2pi_codec *c, p2p_view x, const p2p_message_context *env, uint8_t *buf, size_t *len)
 {
     p2pi_projection *self = c->work;
     p2p_vec reals = reals_of(self);
@@ -131,7 +131,7 @@ projection_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, s
 }
 
 static p2p_status
-projection_decode(p2pi_codec *c, const p2p_env *env, const uint8_t *buf, size_t len, const p2pi_target *t)
+projection_decode(p2pi_codec *c, const p2p_message_context *env, const uint8_t *buf, size_t len, const p2pi_target *t)
 {
     p2pi_projection *self = c->work;
 
@@ -144,7 +144,7 @@ projection_decode(p2pi_codec *c, const p2p_env *env, const uint8_t *buf, size_t 
 /* ---- collective execution */
 
 static p2p_status
-projection_emit(p2pi_codec *c, size_t stage, p2p_view x, const p2p_env *env, uint8_t *buf)
+projection_emit(p2pi_codec *c, size_t stage, p2p_view x, const p2p_message_context *env, uint8_t *buf)
 {
     p2pi_projection *self = c->work;
 
@@ -157,7 +157,7 @@ projection_emit(p2pi_codec *c, size_t stage, p2p_view x, const p2p_env *env, uin
 
 /* self->x keeps x until finish. */
 static p2p_status
-projection_absorb(p2pi_codec *c, size_t stage, const p2p_env *env, const uint8_t *buf)
+projection_absorb(p2pi_codec *c, size_t stage, const p2p_message_context *env, const uint8_t *buf)
 {
     p2pi_projection *self = c->work;
 
@@ -169,7 +169,7 @@ projection_absorb(p2pi_codec *c, size_t stage, const p2p_env *env, const uint8_t
 }
 
 static p2p_status
-projection_finish(p2pi_codec *c, const p2p_env *env, p2p_vec y, p2p_vec residual)
+projection_finish(p2pi_codec *c, const p2p_message_context *env, p2p_vec y, p2p_vec residual)
 {
     p2pi_projection *self = c->work;
 

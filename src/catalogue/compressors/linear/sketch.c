@@ -52,7 +52,7 @@ static const double sign_of[2] = { -1, 1 };
  * unchanged.
  */
 static void
-build(p2pi_projection *self, const p2p_env *env)
+build(p2pi_projection *self, const p2p_message_context *env)
 {
     sketch *w = (sketch *)self;
     const size_t d = self->shape.dim;
@@ -79,7 +79,7 @@ build(p2pi_projection *self, const p2p_env *env)
 
 /* Adds every entry of x, with its sign, to one cell per row. A hash value is 2 * column + the sign bit. */
 static void
-sketch_project(p2pi_projection *self, const p2p_env *env, const double *x, double *out)
+sketch_project(p2pi_projection *self, const p2p_message_context *env, const double *x, double *out)
 {
     sketch *w = (sketch *)self;
     size_t d = self->shape.dim;
@@ -145,7 +145,7 @@ pick_heavy(sketch *w, size_t d, const double *cells)
 }
 
 static void
-sketch_restore(p2pi_projection *self, const p2p_env *env, const double *in, double *y)
+sketch_restore(p2pi_projection *self, const p2p_message_context *env, const double *in, double *y)
 {
     sketch *w = (sketch *)self;
 
@@ -163,7 +163,7 @@ sketch_restore(p2pi_projection *self, const p2p_env *env, const double *in, doub
 
 /* The heavy hitters of the cells, by their values in x. */
 static void
-exact_values(p2pi_projection *self, const p2p_env *env, const double *x, double *reals)
+exact_values(p2pi_projection *self, const p2p_message_context *env, const double *x, double *reals)
 {
     sketch *w = (sketch *)self;
 
@@ -188,7 +188,7 @@ gather_cells(p2pi_projection *self, double *cells)
 
 /* Subtracts the sketch of the decoded vector from the accumulator, which leaves the error for later rounds. */
 static void
-take_off_cells(p2pi_projection *self, const p2p_env *env, const double *restored)
+take_off_cells(p2pi_projection *self, const p2p_message_context *env, const double *restored)
 {
     sketch *w = (sketch *)self;
 
@@ -231,7 +231,7 @@ keep_cells(p2pi_codec *c, sketch *w, double momentum, p2pi_arena *arena)
     w->taken = p2pi_arena_array(arena, cells, sizeof *w->taken);
     p2pi_keep_common(c, "U", (p2p_vec){ w->u, cells, P2P_F64 });
     p2pi_keep_common(c, "A", (p2p_vec){ w->a, cells, P2P_F64 });
-    c->info.constants.traits = P2P_SHARED | P2P_STATEFUL;
+    c->info.constants.traits = P2P_COMPRESSOR_SHARED | P2P_COMPRESSOR_STATEFUL;
     c->info.constants.omega = NAN;
 }
 
@@ -259,10 +259,10 @@ sketch_open(p2pi_codec *c, p2pi_arena *arena)
     w->hash = p2pi_arena_array(arena, w->rows * d, sizeof *w->hash);
     p2pi_arena_scratch(arena, &w->estimate, d, sizeof *w->estimate);
     p2pi_arena_scratch(arena, &w->index, d, sizeof *w->index);
-    c->info.constants.traits = P2P_SHARED;
+    c->info.constants.traits = P2P_COMPRESSOR_SHARED;
     w->redrawn = w->k == 0 && !o->memory;
     if (w->k == 0) {
-        c->info.constants.traits |= P2P_UNBIASED | P2P_LINEAR | P2P_RANDOM;
+        c->info.constants.traits |= P2P_COMPRESSOR_UNBIASED | P2P_COMPRESSOR_LINEAR | P2P_COMPRESSOR_RANDOM;
         c->info.constants.omega = ((double)d - 1) / (double)(w->rows * w->cols);
     }
     if (o->memory)

@@ -15,6 +15,7 @@
 #include "core/compress/pipeline/pipeline_parts.h"
 
 #include <math.h>
+#include <p2popt/unstable/method_details.h>
 #include <string.h>
 
 typedef struct {
@@ -54,7 +55,7 @@ take_largest(spectrum *self, double *out)
 }
 
 static p2p_status
-sym_rank_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *len)
+sym_rank_encode(p2pi_codec *c, p2p_view x, const p2p_message_context *env, uint8_t *buf, size_t *len)
 {
     spectrum *self = c->work;
 
@@ -69,7 +70,7 @@ sym_rank_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, siz
 
 /* Rebuilds sum_k l_k u_k u_k' from a message that holds each eigenvalue l_k followed by its eigenvector u_k. */
 static p2p_status
-sym_rank_decode(p2pi_codec *c, const p2p_env *env, const uint8_t *buf, size_t len, const p2pi_target *t)
+sym_rank_decode(p2pi_codec *c, const p2p_message_context *env, const uint8_t *buf, size_t len, const p2pi_target *t)
 {
     spectrum *self = c->work;
     const size_t n = self->side;

@@ -46,11 +46,11 @@ fosgd_open(p2pi_quantiser *self)
     if (o->mode == MODE_ABS && o->vt != 0)
         return p2p_fail(P2P_EINVAL,
                         "compressor \"fosgd\": vt sets the format of the scale, but mode=abs does not send a scale");
-    self->constants.traits = P2P_RANDOM;
+    self->constants.traits = P2P_COMPRESSOR_RANDOM;
     if (o->mode == MODE_MAX)
         p2pi_unbiased(&self->constants, (double)n - 1);
     else if (o->mode == MODE_ABS)
-        self->constants.traits |= P2P_ADDITIVE;
+        self->constants.traits |= P2P_COMPRESSOR_ADDITIVE;
     self->scales = o->mode != MODE_ABS;
     self->reach = sqrt((double)n); /* all N values can add up in one entry */
     return P2P_OK;

@@ -33,7 +33,7 @@ coordinates_open(p2pi_sparsifier *self)
     size_t k = p2p_count_of(w->o->k, self->shape.dim);
 
     self->least = self->most = k;
-    self->constants.traits = P2P_RANDOM | (k < self->shape.dim ? P2P_CORRELATED : 0);
+    self->constants.traits = P2P_COMPRESSOR_RANDOM | (k < self->shape.dim ? P2P_COMPRESSOR_CORRELATED : 0);
     if (w->o->scale)
         p2pi_unbiased(&self->constants, (double)self->shape.dim / (double)k - 1);
     return p2pi_subset_open(&w->subset, self->shape.dim, k, self->arena);
@@ -68,7 +68,7 @@ codes_open(p2pi_quantiser *self)
     self->signed_codes = w->count == 1;
     self->largest = (uint32_t)symbols - 1;
     self->norm = w->o->norm == NORM_2 ? P2PI_NORM_2 : P2PI_NORM_INF;
-    self->constants.traits = P2P_UNBIASED | P2P_RANDOM;
+    self->constants.traits = P2P_COMPRESSOR_UNBIASED | P2P_COMPRESSOR_RANDOM;
     self->constants.omega = fmin(b / (4 * s * s), w->o->norm == NORM_2 ? sqrt(b) / s : (1 + sqrt(b)) / (2 * s));
     self->name = w->count == 1 ? "maxnorm" : "multiscale";
     self->scales = 1;

@@ -33,16 +33,16 @@ typedef struct {
 /** Find the finest scale of each entry at which its code is at most level[0]. */
 void p2pi_max_norm_scales(const p2pi_max_norm *w, double norm, p2p_view y, uint32_t *scale);
 /** Get the fields of y, which begins at entry `at` of the vector. */
-void p2pi_max_norm_quantise(const p2pi_max_norm *w, const p2p_env *env, double norm, size_t at, p2p_view y,
-                            const uint32_t *scale, uint32_t *field);
+void p2pi_max_norm_quantise(const p2pi_max_norm *w, const p2p_message_context *env, double norm, size_t at,
+                            p2p_view y, const uint32_t *scale, uint32_t *field);
 /** Decode the sums of the fields of some nodes to their mean. */
 void p2pi_max_norm_mean(const p2pi_max_norm *w, double norm, size_t nodes, const uint32_t *scale, const uint32_t *sum,
                         p2p_vec y);
 
 /* max_norm_collective.c: the collective stages, and the scheme's functions. */
 void p2pi_max_norm_stages(p2pi_codec *c, const p2pi_max_norm *w);
-p2p_status p2pi_max_norm_emit(p2pi_codec *c, size_t stage, p2p_view x, const p2p_env *env, uint8_t *buf);
-p2p_status p2pi_max_norm_absorb(p2pi_codec *c, size_t stage, const p2p_env *env, const uint8_t *buf);
-p2p_status p2pi_max_norm_finish(p2pi_codec *c, const p2p_env *env, p2p_vec y, p2p_vec residual);
+p2p_status p2pi_max_norm_emit(p2pi_codec *c, size_t stage, p2p_view x, const p2p_message_context *env, uint8_t *buf);
+p2p_status p2pi_max_norm_absorb(p2pi_codec *c, size_t stage, const p2p_message_context *env, const uint8_t *buf);
+p2p_status p2pi_max_norm_finish(p2pi_codec *c, const p2p_message_context *env, p2p_vec y, p2p_vec residual);
 
 #endif

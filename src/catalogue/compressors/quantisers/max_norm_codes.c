@@ -72,7 +72,7 @@ suits_floats(const p2pi_max_norm *w, double norm, p2p_dtype type)
 }
 
 void
-p2pi_max_norm_quantise(const p2pi_max_norm *w, const p2p_env *env, double norm, size_t at, p2p_view y,
+p2pi_max_norm_quantise(const p2pi_max_norm *w, const p2p_message_context *env, double norm, size_t at, p2p_view y,
                        const uint32_t *scale, uint32_t *field)
 {
     uint32_t dither[P2PI_CHUNK];

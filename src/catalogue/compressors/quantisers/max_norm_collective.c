@@ -28,7 +28,7 @@ p2pi_max_norm_stages(p2pi_codec *c, const p2pi_max_norm *w)
 }
 
 static p2p_status
-emit_norm(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf)
+emit_norm(p2pi_codec *c, p2p_view x, const p2p_message_context *env, uint8_t *buf)
 {
     p2pi_max_norm *w = c->work;
     p2pi_pipeline_work *p = c->operand[0]->work;
@@ -73,7 +73,7 @@ emit_scales(const p2pi_max_norm *w, const p2pi_stage *stage, uint8_t *buf)
 
 /* The fields are not stored, because only a residual needs them again. */
 static void
-own_fields(const p2pi_max_norm *w, const p2p_env *env, size_t at, size_t n, uint32_t *field)
+own_fields(const p2pi_max_norm *w, const p2p_message_context *env, size_t at, size_t n, uint32_t *field)
 {
     uint32_t scale[P2PI_CHUNK];
 
@@ -81,7 +81,7 @@ own_fields(const p2pi_max_norm *w, const p2p_env *env, size_t at, size_t n, uint
 }
 
 static void
-emit_codes(const p2pi_max_norm *w, const p2pi_stage *stage, const p2p_env *env, uint8_t *buf)
+emit_codes(const p2pi_max_norm *w, const p2pi_stage *stage, const p2p_message_context *env, uint8_t *buf)
 {
     uint32_t field[P2PI_CHUNK];
 
@@ -93,7 +93,7 @@ emit_codes(const p2pi_max_norm *w, const p2pi_stage *stage, const p2p_env *env, 
 }
 
 p2p_status
-p2pi_max_norm_emit(p2pi_codec *c, size_t stage, p2p_view x, const p2p_env *env, uint8_t *buf)
+p2pi_max_norm_emit(p2pi_codec *c, size_t stage, p2p_view x, const p2p_message_context *env, uint8_t *buf)
 {
     p2pi_max_norm *w = c->work;
 
@@ -140,7 +140,7 @@ absorb_scales(p2pi_max_norm *w, const p2pi_stage *stage, const uint8_t *buf)
 }
 
 p2p_status
-p2pi_max_norm_absorb(p2pi_codec *c, size_t stage, const p2p_env *env, const uint8_t *buf)
+p2pi_max_norm_absorb(p2pi_codec *c, size_t stage, const p2p_message_context *env, const uint8_t *buf)
 {
     p2pi_max_norm *w = c->work;
     const p2pi_stage *s = &c->info.stage[stage];
@@ -155,7 +155,7 @@ p2pi_max_norm_absorb(p2pi_codec *c, size_t stage, const p2p_env *env, const uint
 }
 
 p2p_status
-p2pi_max_norm_finish(p2pi_codec *c, const p2p_env *env, p2p_vec y, p2p_vec residual)
+p2pi_max_norm_finish(p2pi_codec *c, const p2p_message_context *env, p2p_vec y, p2p_vec residual)
 {
     p2pi_max_norm *w = c->work;
     const p2pi_pipeline_work *p = c->operand[0]->work;

@@ -91,7 +91,7 @@ spherical_constants(p2pi_quantiser *self, const spherical_param *o)
     const sphere *w = self->work;
     double largest = w->gain[w->block < self->shape.dim ? w->block : self->shape.dim];
 
-    self->constants.traits = P2P_SHARED;
+    self->constants.traits = P2P_COMPRESSOR_SHARED;
     /* Nothing holds where candidates run out. */
     if (w->one || (double)w->tries * cap_share(w->block, w->g) < 10)
         return;

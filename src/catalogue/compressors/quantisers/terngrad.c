@@ -26,7 +26,7 @@ terngrad_open(p2pi_quantiser *self)
     self->largest = 2;
     self->signed_codes = true;
     self->norm = P2PI_NORM_INF;
-    self->constants.traits = P2P_RANDOM | P2P_MAX_NORM;
+    self->constants.traits = P2P_COMPRESSOR_RANDOM | P2P_COMPRESSOR_MAX_NORM;
     if (o->clip == 0)
         p2pi_unbiased(&self->constants, (sqrt((double)self->shape.dim) - 1) / 2);
     self->scales = 1;

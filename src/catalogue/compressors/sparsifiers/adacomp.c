@@ -94,7 +94,7 @@ adacomp_open(p2pi_codec *c, p2pi_arena *arena)
 }
 
 static p2p_status
-adacomp_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *len)
+adacomp_encode(p2pi_codec *c, p2p_view x, const p2p_message_context *env, uint8_t *buf, size_t *len)
 {
     binning *w = c->work;
 

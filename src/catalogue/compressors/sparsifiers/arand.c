@@ -22,7 +22,7 @@ arand_open(p2pi_sparsifier *self)
 
     self->most = 1;
     self->sent = true;
-    self->constants.traits = P2P_RANDOM;
+    self->constants.traits = P2P_COMPRESSOR_RANDOM;
     if (o->scale)
         p2pi_unbiased(&self->constants, d - 1);
     else

@@ -18,9 +18,9 @@ bernoulli_open(p2pi_sparsifier *self)
     const bernoulli_param *o = self->param;
 
     self->most = self->shape.dim;
-    self->constants.traits = P2P_RANDOM;
+    self->constants.traits = P2P_COMPRESSOR_RANDOM;
     if (o->shared)
-        self->constants.traits |= P2P_LINEAR;
+        self->constants.traits |= P2P_COMPRESSOR_LINEAR;
     if (o->scale)
         p2pi_unbiased(&self->constants, 1 / o->p - 1);
     else

@@ -96,9 +96,9 @@ brandk_open(p2pi_sparsifier *self)
     const block_param *o = self->param;
     blocks *w = open_blocks(self);
 
-    self->constants.traits = P2P_RANDOM;
+    self->constants.traits = P2P_COMPRESSOR_RANDOM;
     if (o->shared)
-        self->constants.traits |= P2P_LINEAR;
+        self->constants.traits |= P2P_COMPRESSOR_LINEAR;
     if (o->scale)
         p2pi_unbiased(&self->constants, (double)w->blocks / (double)w->kept - 1);
     else

@@ -65,7 +65,7 @@ static const p2pi_sparsifier_vt leader_vt = { .open = leader_open, .pick = leade
 static const p2pi_compressor_vt leader = { .entry = { .name = "clt" }, .family = FAMILY, .sparsifier = &leader_vt };
 
 static p2p_status
-clt_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *len)
+clt_encode(p2pi_codec *c, p2p_view x, const p2p_message_context *env, uint8_t *buf, size_t *len)
 {
     const leading *w = c->work;
 
@@ -151,7 +151,7 @@ entry_of_u(const leading *w, size_t i)
 }
 
 static p2p_status
-clt_emit(p2pi_codec *c, size_t stage, p2p_view x, const p2p_env *env, uint8_t *buf)
+clt_emit(p2pi_codec *c, size_t stage, p2p_view x, const p2p_message_context *env, uint8_t *buf)
 {
     leading *w = c->work;
     p2p_vec picked = { w->value, w->k, c->shape.type };
@@ -172,7 +172,7 @@ clt_emit(p2pi_codec *c, size_t stage, p2p_view x, const p2p_env *env, uint8_t *b
 }
 
 static p2p_status
-clt_absorb(p2pi_codec *c, size_t stage, const p2p_env *env, const uint8_t *buf)
+clt_absorb(p2pi_codec *c, size_t stage, const p2p_message_context *env, const uint8_t *buf)
 {
     leading *w = c->work;
 
@@ -184,7 +184,7 @@ clt_absorb(p2pi_codec *c, size_t stage, const p2p_env *env, const uint8_t *buf)
 
 /* The residual is U without the entries that were sent. */
 static p2p_status
-clt_finish(p2pi_codec *c, const p2p_env *env, p2p_vec y, p2p_vec residual)
+clt_finish(p2pi_codec *c, const p2p_message_context *env, p2p_vec y, p2p_vec residual)
 {
     const leading *w = c->work;
     const p2p_view sent = { w->value, w->k, c->shape.type };

@@ -58,7 +58,7 @@ dgc_open(p2pi_sparsifier *self)
     w->value = (p2p_vec){ p2pi_arena_array(self->arena, d, p2p_dtype_size(self->shape.type)), 0, self->shape.type };
     self->most = w->k;
     self->sent = self->picks_raw = true;
-    self->constants.traits = w->stride > 1 ? P2P_RANDOM : 0;
+    self->constants.traits = w->stride > 1 ? P2P_COMPRESSOR_RANDOM : 0;
     return p2pi_top_open(&w->top, d, self->arena);
 }
 

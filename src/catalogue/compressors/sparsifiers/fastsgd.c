@@ -129,7 +129,7 @@ fastsgd_open(p2pi_codec *c, p2pi_arena *arena)
     P2P_TRY(p2pi_top_open(&w->top, d, arena));
     P2P_TRY(set_exponent_range(w, c->shape.type));
     c->info.bound = max_message_bytes(w, d);
-    c->info.constants.traits = P2P_SPARSE;
+    c->info.constants.traits = P2P_COMPRESSOR_SPARSE;
     relative_error = (sqrt((double)w->base) - 1) * rounding_margin;
     if (w->k > 0 && relative_error < 1)
         p2pi_contractive(&c->info.constants, (double)w->k / (double)d * (1 - relative_error * relative_error));
@@ -232,7 +232,7 @@ write_values(const logarithms *w, const content *m, uint8_t *at)
 }
 
 static p2p_status
-fastsgd_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *len)
+fastsgd_encode(p2pi_codec *c, p2p_view x, const p2p_message_context *env, uint8_t *buf, size_t *len)
 {
     logarithms *w = c->work;
     p2pi_writer head = p2pi_writer_of(buf, HEAD);
@@ -391,7 +391,7 @@ scatter_decoded(const logarithms *w, const content *m, const p2pi_target *t)
 }
 
 static p2p_status
-fastsgd_decode(p2pi_codec *c, const p2p_env *env, const uint8_t *buf, size_t len, const p2pi_target *t)
+fastsgd_decode(p2pi_codec *c, const p2p_message_context *env, const uint8_t *buf, size_t len, const p2pi_target *t)
 {
     const logarithms *w = c->work;
     content m;

@@ -31,7 +31,7 @@ perm_open(p2pi_sparsifier *self)
     self->work = p2pi_arena_array(self->arena, n, sizeof(size_t));
     self->least = sent / n;
     self->most = (sent - 1) / n + 1;
-    self->constants.traits = P2P_RANDOM;
+    self->constants.traits = P2P_COMPRESSOR_RANDOM;
     p2pi_contractive(&self->constants, (double)owners(self) / (double)n);
     return P2P_OK;
 }

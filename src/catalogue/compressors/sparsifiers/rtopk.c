@@ -32,7 +32,7 @@ set_constants(p2pi_sparsifier *self, int64_t scale, double k, double r)
     const double d = (double)self->shape.dim, p = k / r;
     p2p_compressor_constants *c = &self->constants;
 
-    c->traits = r > k ? P2P_RANDOM : 0;
+    c->traits = r > k ? P2P_COMPRESSOR_RANDOM : 0;
     if (scale && r > k) {
         self->factor = r / k;
         c->bias = sqrt(1 - r / d);

@@ -85,7 +85,7 @@ sidco_open(p2pi_sparsifier *self)
     self->states = 2;
     self->state[0] = (p2pi_codec_state){ "M", { &w->m, 1, P2P_F64 } };
     self->state[1] = (p2pi_codec_state){ "control", { w->control, CONTROLS, P2P_F64 } };
-    self->constants.traits = P2P_STATEFUL | P2P_ADAPTIVE;
+    self->constants.traits = P2P_COMPRESSOR_STATEFUL | P2P_COMPRESSOR_ADAPTIVE;
     /* With a larger share, the copy of the tail costs more than the sample saves. */
     return sample <= d / SAMPLED_FROM && w->share <= 0.03 ? open_sample(self, sample) : P2P_OK;
 }

@@ -168,7 +168,7 @@ update_accumulators(vgc_work *w)
 }
 
 static p2p_status
-vgc_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *len)
+vgc_encode(p2pi_codec *c, p2p_view x, const p2p_message_context *env, uint8_t *buf, size_t *len)
 {
     vgc_work *w = c->work;
     p2pi_target sent = { .y = w->sent, .add = false, .a = 1, .factor = 1, .trusted = true };

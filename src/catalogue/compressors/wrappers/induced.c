@@ -16,9 +16,9 @@ typedef struct {
 static p2p_status
 check_classes(const p2p_compressor_constants *a, const p2p_compressor_constants *b)
 {
-    if ((a->traits | b->traits) & P2P_STATEFUL)
+    if ((a->traits | b->traits) & P2P_COMPRESSOR_STATEFUL)
         return p2p_fail(P2P_EINVAL, "compressor \"induced\": cannot wrap a compressor with memory");
-    if (!(a->traits & P2P_CONTRACTIVE) || !(b->traits & P2P_UNBIASED))
+    if (!(a->traits & P2P_COMPRESSOR_CONTRACTIVE) || !(b->traits & P2P_COMPRESSOR_UNBIASED))
         return p2p_fail(P2P_EINVAL,
                         "compressor \"induced\": expected a contractive compressor, then an unbiased one, as "
                         "in induced(topk:k=1%%,randk:k=1%%)");
@@ -37,7 +37,8 @@ induced_open(p2pi_codec *c, p2pi_arena *arena)
     p2pi_scratch_vector(c, arena, &w->parts.rest);
     p2pi_scratch_vector(c, arena, &w->sum);
     p2pi_container_set_bounds(&w->parts, &c->info);
-    c->info.constants.traits = P2P_UNBIASED | ((a->constants.traits | b->constants.traits) & P2P_RANDOM);
+    c->info.constants.traits =
+        P2P_COMPRESSOR_UNBIASED | ((a->constants.traits | b->constants.traits) & P2P_COMPRESSOR_RANDOM);
     c->info.constants.traits |= p2pi_correlation(&b->constants); /* b causes the whole error */
     c->info.constants.omega = b->constants.omega * (1 - a->constants.delta);
     c->info.constants.bits_nominal = a->constants.bits_nominal + b->constants.bits_nominal;
@@ -48,7 +49,7 @@ induced_open(p2pi_codec *c, p2pi_arena *arena)
 
 /* Both are accepted before the target sees anything. */
 static p2p_status
-induced_decode(p2pi_codec *c, const p2p_env *env, const uint8_t *buf, size_t len, const p2pi_target *t)
+induced_decode(p2pi_codec *c, const p2p_message_context *env, const uint8_t *buf, size_t len, const p2pi_target *t)
 {
     inducing *w = c->work;
     const uint8_t *end = buf + len;

@@ -114,7 +114,7 @@ lhc_open(p2pi_codec *c, p2pi_arena *arena)
     p2pi_inherit_info(c);
     c->info.bound =
         1 + 2 * P2PI_VARINT_MAX + 1 + 2 + p2pi_index_bound(d, d, P2PI_INDEX_AUTO) + plain_bytes(w) + P2PI_BITS_SPARE;
-    c->info.constants.traits &= ~(unsigned)(P2P_LINEAR | P2P_ADDITIVE | P2P_SHARED);
+    c->info.constants.traits &= ~(unsigned)(P2P_COMPRESSOR_LINEAR | P2P_COMPRESSOR_ADDITIVE | P2P_COMPRESSOR_SHARED);
     c->info.constants.traits |= p2pi_correlation(&inner->constants);
     c->info.constants.bits_nominal = NAN;
     p2pi_lhc_set_stages(c, w);
@@ -179,7 +179,7 @@ write_sketch(p2pi_lhc *w, p2pi_peel_tables t, unsigned salt, uint8_t *at)
 }
 
 static p2p_status
-lhc_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *len)
+lhc_encode(p2pi_codec *c, p2p_view x, const p2p_message_context *env, uint8_t *buf, size_t *len)
 {
     p2pi_lhc *w = c->work;
     p2pi_peel_tables t;
@@ -267,7 +267,7 @@ give_entries(p2pi_lhc *w, size_t count, const p2pi_target *t)
 }
 
 static p2p_status
-lhc_decode(p2pi_codec *c, const p2p_env *env, const uint8_t *buf, size_t len, const p2pi_target *t)
+lhc_decode(p2pi_codec *c, const p2p_message_context *env, const uint8_t *buf, size_t len, const p2pi_target *t)
 {
     p2pi_lhc *w = c->work;
     const p2pi_real real = p2pi_real_of(w->x.type);

@@ -11,7 +11,7 @@
 enum { FIXED_POINT = 62 };
 
 p2p_status
-p2pi_lhc_take(p2pi_codec *c, p2p_view x, const p2p_env *env)
+p2pi_lhc_take(p2pi_codec *c, p2p_view x, const p2p_message_context *env)
 {
     p2pi_lhc *w = c->work;
     p2pi_target kept = { .y = w->kept, .add = false, .a = 1, .factor = 1, .trusted = true };

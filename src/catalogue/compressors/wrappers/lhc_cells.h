@@ -44,7 +44,7 @@ p2pi_lhc_tables(const p2pi_lhc *w, size_t rows, uint64_t seed)
 }
 
 /** kept = C(x), and its entries that are not 0. */
-p2p_status p2pi_lhc_take(p2pi_codec *c, p2p_view x, const p2p_env *env);
+p2p_status p2pi_lhc_take(p2pi_codec *c, p2p_view x, const p2p_message_context *env);
 
 /** The fixed point of entries up to `largest` of so many nodes: v is the integer v 2^exponent. */
 int p2pi_lhc_exponent(double largest, size_t nodes);

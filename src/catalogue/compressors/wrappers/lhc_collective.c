@@ -116,7 +116,7 @@ emit_cells(p2pi_lhc *w, const p2pi_stage *stage, uint64_t seed, uint8_t *buf)
 }
 
 p2p_status
-p2pi_lhc_emit(p2pi_codec *c, size_t stage, p2p_view x, const p2p_env *env, uint8_t *buf)
+p2pi_lhc_emit(p2pi_codec *c, size_t stage, p2p_view x, const p2p_message_context *env, uint8_t *buf)
 {
     p2pi_lhc *w = c->work;
     const p2pi_stage *s = &c->info.stage[stage];
@@ -191,7 +191,7 @@ absorb_reals(const p2pi_lhc *w, const p2pi_stage *stage, const uint8_t *buf, dou
 }
 
 p2p_status
-p2pi_lhc_absorb(p2pi_codec *c, size_t stage, const p2p_env *env, const uint8_t *buf)
+p2pi_lhc_absorb(p2pi_codec *c, size_t stage, const p2p_message_context *env, const uint8_t *buf)
 {
     p2pi_lhc *w = c->work;
     const p2pi_stage *s = &c->info.stage[stage];
@@ -228,7 +228,7 @@ read_mean(p2pi_lhc *w, size_t nodes, p2p_vec y)
 
 /* The residual is the compression error of C. */
 p2p_status
-p2pi_lhc_finish(p2pi_codec *c, const p2p_env *env, p2p_vec y, p2p_vec residual)
+p2pi_lhc_finish(p2pi_codec *c, const p2p_message_context *env, p2p_vec y, p2p_vec residual)
 {
     p2pi_lhc *w = c->work;
 

@@ -31,7 +31,7 @@ multipass_open(p2pi_codec *c, p2pi_arena *arena)
 
     if (codec == NULL)
         return P2P_ENOMEM;
-    if ((inner->traits & P2P_STATEFUL) || !(inner->traits & P2P_CONTRACTIVE))
+    if ((inner->traits & P2P_COMPRESSOR_STATEFUL) || !(inner->traits & P2P_COMPRESSOR_CONTRACTIVE))
         return p2p_fail(P2P_EINVAL, "compressor \"multipass\": expected a contractive compressor without memory, or "
                                     "scaled(C) with an unbiased C");
     for (size_t i = 0; i < passes; i++)
@@ -41,7 +41,7 @@ multipass_open(p2pi_codec *c, p2pi_arena *arena)
     p2pi_scratch_vector(c, arena, &w->parts.rest);
     p2pi_scratch_vector(c, arena, &w->sum);
     p2pi_container_set_bounds(&w->parts, &c->info);
-    c->info.constants.traits = (inner->traits & P2P_RANDOM) | p2pi_correlation(inner);
+    c->info.constants.traits = (inner->traits & P2P_COMPRESSOR_RANDOM) | p2pi_correlation(inner);
     p2pi_contractive(&c->info.constants, 1 - pow(1 - inner->delta, (double)passes));
     c->info.constants.bits_nominal = (double)passes * inner->bits_nominal;
     return P2P_OK;
@@ -49,7 +49,7 @@ multipass_open(p2pi_codec *c, p2pi_arena *arena)
 
 /* All are accepted before the target sees anything. */
 static p2p_status
-multipass_decode(p2pi_codec *c, const p2p_env *env, const uint8_t *buf, size_t len, const p2pi_target *t)
+multipass_decode(p2pi_codec *c, const p2p_message_context *env, const uint8_t *buf, size_t len, const p2pi_target *t)
 {
     passing *w = c->work;
     const uint8_t *end = buf + len;

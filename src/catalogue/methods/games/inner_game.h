@@ -36,21 +36,21 @@ extern const p2p_stage p2pi_inner_stages[1];
  * Choose the automatic delta, step, eta and local, and allocate the vectors. A round runs `before` of the stages,
  * then the inner problem, then `after` more stages.
  */
-p2p_status p2pi_inner_start(p2pi_inner_game *self, p2p_context *m, const p2p_stage *stages, size_t before,
+p2p_status p2pi_inner_start(p2pi_inner_game *self, p2p_method_context *m, const p2p_stage *stages, size_t before,
                             size_t after);
 
 static inline bool
-p2pi_inner_solves(const p2pi_inner_game *self, const p2p_context *m)
+p2pi_inner_solves(const p2pi_inner_game *self, const p2p_method_context *m)
 {
     return m->setting->rank == self->solver;
 }
 
 /**
- * Only the solver sends, by P2P_OPTIONAL gossip. A broadcast cannot do this on a complete graph, where all are roots.
+ * Only the solver sends, by P2P_COLLECTIVE_OPTIONAL gossip. A broadcast cannot do this on a complete graph, where all are roots.
  */
-p2p_status p2pi_inner_send(const p2pi_inner_game *self, p2p_context *m, p2p_collective *c, p2p_vec x);
+p2p_status p2pi_inner_send(const p2pi_inner_game *self, p2p_method_context *m, p2p_collective *c, p2p_vec x);
 /** z = the vector of the lowest node that has sent one, if any. P2P_ETIMEDOUT: the root of a star has failed. */
-p2p_status p2pi_inner_receive(p2pi_inner_game *self, p2p_context *m, p2p_collective *c, p2p_vec z);
+p2p_status p2pi_inner_receive(p2pi_inner_game *self, p2p_method_context *m, p2p_collective *c, p2p_vec z);
 
 #define P2PI_OPTIONS_OUTER                                                                                           \
     P2PI_OPTION_STEP("outer step size"),                                                                             \

@@ -33,67 +33,67 @@ enum { BEFORE, STEP, AFTER };
 /* ---- a round */
 
 static bool
-takes_snapshot(const masha *self, const p2p_context *m)
+takes_snapshot(const masha *self, const p2p_method_context *m)
 {
-    return m->pass == BEFORE ? m->round == 0 : m->pass == AFTER && p2p_coin(m, 0, 0, self->p);
+    return m->pass == BEFORE ? m->round == 0 : m->pass == AFTER && p2p_method_bernoulli(m, 0, 0, self->p);
 }
 
 static p2p_view
-masha_point(void *instance, p2p_context *m)
+masha_point(void *instance, p2p_method_context *m)
 {
     masha *self = instance;
 
     m->draw = 2 * m->round + (m->pass != STEP);
     if (m->pass == STEP)
         return p2p_view_of(self->h);
-    return takes_snapshot(self, m) ? p2p_view_of(m->x) : p2p_nothing;
+    return takes_snapshot(self, m) ? p2p_view_of(m->x) : P2P_NO_VECTOR;
 }
 
 static p2p_status
-masha_send(void *instance, p2p_context *m)
+masha_send(void *instance, p2p_method_context *m)
 {
     masha *self = instance;
 
     if (takes_snapshot(self, m)) {
         p2p_vec_copy(self->w, p2p_view_of(m->x));
         p2p_vec_copy(self->own, p2p_view_of(m->g));
-        return p2p_send(m, self->snapshot, p2p_view_of(self->own));
+        return p2p_collective_send(m, self->snapshot, p2p_view_of(self->own));
     }
     if (m->pass != STEP)
         return P2P_OK;
     p2p_vec_sub(m->g, p2p_view_of(m->g), p2p_view_of(self->own));
     if (self->feedback)
         p2p_vec_scale(m->g, m->step);
-    return p2p_send(m, self->message, p2p_view_of(m->g));
+    return p2p_collective_send(m, self->message, p2p_view_of(m->g));
 }
 
 static p2p_status
-half_step(masha *self, p2p_context *m)
+half_step(masha *self, p2p_method_context *m)
 {
     p2p_vec_combine(self->c, 1 - self->p, p2p_view_of(m->x), self->p, p2p_view_of(self->w));
     p2p_vec_combine(self->h, 1, p2p_view_of(self->c), -m->step, p2p_view_of(self->all));
-    return p2p_prox(m, m->step, self->h);
+    return p2p_method_prox(m, m->step, self->h);
 }
 
 static p2p_status
-whole_step(masha *self, p2p_context *m)
+whole_step(masha *self, p2p_method_context *m)
 {
-    P2P_TRY(p2p_receive(m, self->message, m->g));
+    P2P_TRY(p2p_collective_receive(m, self->message, m->g));
     if (self->feedback)
         p2p_vec_sub(m->x, p2p_view_of(self->h), p2p_view_of(m->g));
     else
         p2p_vec_combine3(m->x, 1, p2p_view_of(self->c), -m->step, p2p_view_of(self->all), -m->step,
                          p2p_view_of(m->g));
-    return p2p_prox(m, m->step, m->x);
+    return p2p_method_prox(m, m->step, m->x);
 }
 
 static p2p_status
-masha_receive(void *instance, p2p_context *m)
+masha_receive(void *instance, p2p_method_context *m)
 {
     masha *self = instance;
 
     if (takes_snapshot(self, m))
-        P2P_TRY(p2p_receive(m, self->snapshot, self->all));
+        P2P_TRY(p2p_collective_receive(m, self->snapshot, self->all));
     /* STEP repeats the half step: after a failure, the node may have copied x and w from another one meanwhile. */
     if (m->pass == AFTER)
         return P2P_OK;
@@ -108,11 +108,12 @@ masha_receive(void *instance, p2p_context *m)
  * large entries by 1/delta rounds. With top-k and one node, quadratic games diverge from about 0.8 sqrt(delta) on.
  */
 static double
-feedback_step(const p2p_setting *at, const p2p_compressor_constants *c)
+feedback_step(const p2p_run_info *at, const p2p_compressor_constants *c)
 {
-    const double step = (at->convexity > 0 ? 0.4 : 0.1) * (c->traits & P2P_RANDOM ? fmin(1, 3 * p2pi_delta(c)) : 1);
+    const double step =
+        (at->convexity > 0 ? 0.4 : 0.1) * (c->traits & P2P_COMPRESSOR_RANDOM ? fmin(1, 3 * p2pi_delta(c)) : 1);
 
-    return c->traits & P2P_SPARSE ? fmin(step, 0.5 * sqrt(p2pi_delta(c))) : step;
+    return c->traits & P2P_COMPRESSOR_SPARSE ? fmin(step, 0.5 * sqrt(p2pi_delta(c))) : step;
 }
 
 /*
@@ -120,44 +121,44 @@ feedback_step(const p2p_setting *at, const p2p_compressor_constants *c)
  * sqrt(p) / (2 L sqrt(1 + omega)), and experiments converge with three times that.
  */
 static p2p_status
-choose(masha *self, p2p_context *m)
+choose(masha *self, p2p_method_context *m)
 {
-    const p2p_setting *at = m->setting;
+    const p2p_run_info *at = m->setting;
     const p2p_compressor_constants *c;
 
     if (self->feedback)
-        P2P_TRY(p2pi_need_traits(m, P2P_CONTRACTIVE, "contractive", &c));
+        P2P_TRY(p2pi_need_traits(m, P2P_COMPRESSOR_CONTRACTIVE, "contractive", &c));
     else
-        P2P_TRY(p2pi_need_traits(m, P2P_UNBIASED, "unbiased", &c));
+        P2P_TRY(p2pi_need_traits(m, P2P_COMPRESSOR_UNBIASED, "unbiased", &c));
     p2pi_if_auto(&self->p,
                  fmin(1, fmax(1.0 / 16, c->bits_nominal / (double)(8 * at->dim * p2p_dtype_size(at->type)))));
     if (self->feedback)
-        return p2p_auto_step(m, feedback_step(at, c), 1);
-    return p2p_auto_step(m, fmin(0.6, 1.5 * sqrt(self->p) / sqrt(1 + p2pi_omega(c))), 1);
+        return p2p_method_auto_step(m, feedback_step(at, c), 1);
+    return p2p_method_auto_step(m, fmin(0.6, 1.5 * sqrt(self->p) / sqrt(1 + p2pi_omega(c))), 1);
 }
 
 /* ---- start */
 
 static p2p_status
-masha1_start(void *instance, p2p_context *m)
+masha1_start(void *instance, p2p_method_context *m)
 {
     masha *self = instance;
-    const p2p_memory memory = self->feedback ? P2P_ERROR : P2P_FORGET;
-    const p2p_collective_config message = { .name = "e", .route = P2P_ALL_REDUCE, .memory = memory };
+    const p2p_memory memory = self->feedback ? P2P_MEMORY_ERROR_FEEDBACK : P2P_MEMORY_NONE;
+    const p2p_collective_config message = { .name = "e", .route = P2P_ROUTE_ALL_REDUCE, .memory = memory };
 
-    p2p_repeat(m, 3);
+    p2p_method_set_passes(m, 3);
     P2P_TRY(choose(self, m));
-    P2P_TRY(p2p_vector(m, "w", P2P_COMMON, 0, &self->w));
-    P2P_TRY(p2p_vector(m, "own", P2P_OWN, 0, &self->own));
-    P2P_TRY(p2p_vector(m, "all", P2P_COMMON, 0, &self->all));
-    P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->c));
-    P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->h));
-    P2P_TRY(p2p_open(m, &self->message, &message));
-    return p2pi_open_plain(m, &self->snapshot, P2P_ALL_REDUCE, 0);
+    P2P_TRY(p2p_state_vector(m, "w", P2P_STATE_REPLICATED, 0, &self->w));
+    P2P_TRY(p2p_state_vector(m, "own", P2P_STATE_LOCAL, 0, &self->own));
+    P2P_TRY(p2p_state_vector(m, "all", P2P_STATE_REPLICATED, 0, &self->all));
+    P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 0, &self->c));
+    P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 0, &self->h));
+    P2P_TRY(p2p_collective_open(m, &self->message, &message));
+    return p2pi_open_plain(m, &self->snapshot, P2P_ROUTE_ALL_REDUCE, 0);
 }
 
 static p2p_status
-masha2_start(void *instance, p2p_context *m)
+masha2_start(void *instance, p2p_method_context *m)
 {
     ((masha *)instance)->feedback = true;
     return masha1_start(instance, m);
@@ -172,7 +173,7 @@ static const p2p_option options[] = { P2PI_STEP,
 
 #define ROW(id, help, traits_, compressor_)                                                                          \
     P2PI_METHOD(id, masha, message, #id, help, "arXiv:2110.03313", options,                                          \
-                .traits = P2P_METHOD_EXACT | P2P_METHOD_GAMES | P2P_METHOD_SEARCH | (traits_), .start = id##_start,  \
+                .traits = P2P_METHOD_EXACT | P2P_METHOD_VI | P2P_METHOD_SEARCH | (traits_), .start = id##_start,     \
                 .compressor = compressor_, P2PI_STAGES(stages))
 ROW(masha1, "MASHA1: parameter-server method for variational inequalities, with an unbiased compressor; exact",
     P2P_METHOD_PROX, NULL);

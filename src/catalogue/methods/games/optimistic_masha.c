@@ -29,19 +29,19 @@ typedef struct {
 /* ---- a round */
 
 static bool
-moves_snapshot(const optimistic_masha *self, const p2p_context *m, uint32_t round)
+moves_snapshot(const optimistic_masha *self, const p2p_method_context *m, uint32_t round)
 {
     return p2pi_first_uniform(m, 0, round, P2P_STREAM_METHOD) < self->p;
 }
 
 static bool
-has_new_snapshot(const optimistic_masha *self, const p2p_context *m)
+has_new_snapshot(const optimistic_masha *self, const p2p_method_context *m)
 {
     return m->round == 0 || moves_snapshot(self, m, m->round - 1);
 }
 
 static p2p_status
-send_correction(void *instance, p2p_context *m)
+send_correction(void *instance, p2p_method_context *m)
 {
     optimistic_masha *self = instance;
     const p2p_view g = p2p_view_of(m->g), last = p2p_view_of(self->last);
@@ -52,10 +52,10 @@ send_correction(void *instance, p2p_context *m)
         p2p_vec_copy(self->last, g);
     }
     p2p_vec_combine3(self->q, 1 + self->alpha, g, -self->alpha, last, -1, p2p_view_of(self->own));
-    P2P_TRY(p2p_send(m, self->message, p2p_view_of(self->q)));
+    P2P_TRY(p2p_collective_send(m, self->message, p2p_view_of(self->q)));
     if (has_new_snapshot(self, m)) {
         p2p_vec_copy(self->own, last);
-        P2P_TRY(p2p_send(m, self->snapshot, p2p_view_of(self->own)));
+        P2P_TRY(p2p_collective_send(m, self->snapshot, p2p_view_of(self->own)));
     }
     p2p_vec_copy(self->last, g);
     return P2P_OK;
@@ -63,12 +63,12 @@ send_correction(void *instance, p2p_context *m)
 
 /* q = F(w') + mean q_i. Only round 0 uses a new snapshot at once. */
 static p2p_status
-receive_estimate(optimistic_masha *self, p2p_context *m)
+receive_estimate(optimistic_masha *self, p2p_method_context *m)
 {
-    P2P_TRY(p2p_receive(m, self->message, self->q));
+    P2P_TRY(p2p_collective_receive(m, self->message, self->q));
     p2p_vec_axpy(self->q, 1, p2p_view_of(self->all));
     if (has_new_snapshot(self, m))
-        P2P_TRY(p2p_receive(m, self->snapshot, self->all));
+        P2P_TRY(p2p_collective_receive(m, self->snapshot, self->all));
     if (m->round == 0)
         p2p_vec_copy(self->q, p2p_view_of(self->all));
     return P2P_OK;
@@ -76,7 +76,7 @@ receive_estimate(optimistic_masha *self, p2p_context *m)
 
 /* x <- P((1 - p) x + p w - step q), where q is the estimate of the mean operator. */
 static p2p_status
-update(void *instance, p2p_context *m)
+update(void *instance, p2p_method_context *m)
 {
     optimistic_masha *self = instance;
     const p2p_vec next = m->g;
@@ -87,34 +87,34 @@ update(void *instance, p2p_context *m)
     if (moves_snapshot(self, m, m->round))
         p2p_vec_copy(self->w, p2p_view_of(m->x));
     p2p_vec_copy(m->x, p2p_view_of(next));
-    return p2p_prox(m, m->step, m->x);
+    return p2p_method_prox(m, m->step, m->x);
 }
 
 /* ---- start */
 
 /* The variance grows with the age 1/p of the snapshot. The factors were chosen empirically. */
 static p2p_status
-choose(const optimistic_masha *self, p2p_context *m)
+choose(const optimistic_masha *self, p2p_method_context *m)
 {
     const p2p_compressor_constants *c;
 
-    P2P_TRY(p2pi_need_traits(m, P2P_UNBIASED, "unbiased", &c));
-    return p2p_auto_step(m, fmin(0.4 * (1 - self->p), sqrt(self->p / (1 + p2pi_omega(c)))), 1);
+    P2P_TRY(p2pi_need_traits(m, P2P_COMPRESSOR_UNBIASED, "unbiased", &c));
+    return p2p_method_auto_step(m, fmin(0.4 * (1 - self->p), sqrt(self->p / (1 + p2pi_omega(c)))), 1);
 }
 
 static p2p_status
-optimistic_masha_start(void *instance, p2p_context *m)
+optimistic_masha_start(void *instance, p2p_method_context *m)
 {
     optimistic_masha *self = instance;
 
     P2P_TRY(choose(self, m));
-    P2P_TRY(p2p_vector(m, "w", P2P_COMMON, 0, &self->w));
-    P2P_TRY(p2p_vector(m, "own", P2P_OWN, 0, &self->own));
-    P2P_TRY(p2p_vector(m, "all", P2P_COMMON, 0, &self->all));
-    P2P_TRY(p2p_vector(m, "last", P2P_OWN, 0, &self->last));
-    P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->q));
-    P2P_TRY(p2p_open(m, &self->message, &(p2p_collective_config){ .route = P2P_ALL_REDUCE }));
-    return p2pi_open_plain(m, &self->snapshot, P2P_ALL_REDUCE, 0);
+    P2P_TRY(p2p_state_vector(m, "w", P2P_STATE_REPLICATED, 0, &self->w));
+    P2P_TRY(p2p_state_vector(m, "own", P2P_STATE_LOCAL, 0, &self->own));
+    P2P_TRY(p2p_state_vector(m, "all", P2P_STATE_REPLICATED, 0, &self->all));
+    P2P_TRY(p2p_state_vector(m, "last", P2P_STATE_LOCAL, 0, &self->last));
+    P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 0, &self->q));
+    P2P_TRY(p2p_collective_open(m, &self->message, &(p2p_collective_config){ .route = P2P_ROUTE_ALL_REDUCE }));
+    return p2pi_open_plain(m, &self->snapshot, P2P_ROUTE_ALL_REDUCE, 0);
 }
 
 /* ---- the tables */
@@ -128,5 +128,5 @@ static const p2p_option options[] = {
 P2PI_METHOD(
     optimistic_masha, optimistic_masha, message, "optimistic-masha",
     "Optimistic MASHA: compressed parameter-server method for variational inequalities with similar operators; exact",
-    "arXiv:2206.09446", options, .traits = P2P_METHOD_EXACT | P2P_METHOD_GAMES | P2P_METHOD_SEARCH | P2P_METHOD_PROX,
+    "arXiv:2206.09446", options, .traits = P2P_METHOD_EXACT | P2P_METHOD_VI | P2P_METHOD_SEARCH | P2P_METHOD_PROX,
     .start = optimistic_masha_start, P2PI_STAGES(stages));

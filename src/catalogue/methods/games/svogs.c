@@ -27,16 +27,16 @@ typedef struct {
     p2p_vec last, q;                            /* F_j(x'), q_j */
 } svogs;
 
-/* Returns true if w' is new in this round: p2p_coin has set w = x two rounds ago. */
+/* Returns true if w' is new in this round: p2p_method_bernoulli has set w = x two rounds ago. */
 static bool
-is_new(const svogs *self, const p2p_context *m)
+is_new(const svogs *self, const p2p_method_context *m)
 {
     return m->round == 0 ||
            (m->round > 1 && p2pi_first_uniform(m, 0, m->round - 2, P2P_STREAM_METHOD) < self->inner.p);
 }
 
 static p2p_status
-send_snapshot(void *instance, p2p_context *m)
+send_snapshot(void *instance, p2p_method_context *m)
 {
     svogs *self = instance;
 
@@ -49,29 +49,30 @@ send_snapshot(void *instance, p2p_context *m)
     p2p_vec_combine3(self->q, 1 + self->alpha, p2p_view_of(m->g), -self->alpha, p2p_view_of(self->last), -1,
                      p2p_view_of(self->own));
     p2p_vec_copy(self->last, p2p_view_of(m->g));
-    return is_new(self, m) ? p2p_send(m, self->snapshot, p2p_view_of(self->own)) : P2P_OK;
+    return is_new(self, m) ? p2p_collective_send(m, self->snapshot, p2p_view_of(self->own)) : P2P_OK;
 }
 
 static p2p_status
-receive_snapshot(void *instance, p2p_context *m)
+receive_snapshot(void *instance, p2p_method_context *m)
 {
     svogs *self = instance;
 
-    return m->root && is_new(self, m) ? p2p_receive(m, self->snapshot, self->all) : P2P_OK;
+    return m->root && is_new(self, m) ? p2p_collective_receive(m, self->snapshot, self->all) : P2P_OK;
 }
 
 static p2p_status
-send_correction(void *instance, p2p_context *m)
+send_correction(void *instance, p2p_method_context *m)
 {
     svogs *self = instance;
 
-    return p2p_send(m, self->message,
-                    p2p_sample(m, (size_t)self->part, m->round) ? p2p_view_of(self->q) : p2p_nothing);
+    return p2p_collective_send(m, self->message,
+                               p2p_method_sample_participants(m, (size_t)self->part, m->round) ? p2p_view_of(self->q)
+                                                                                               : P2P_NO_VECTOR);
 }
 
 /* base = mean q_j - q_0 + F(w') - F_0(w'). If no message has arrived, q_0 replaces the mean. */
 static p2p_status
-receive_corrections(void *instance, p2p_context *m)
+receive_corrections(void *instance, p2p_method_context *m)
 {
     svogs *self = instance;
     const p2p_vec base = self->inner.base;
@@ -87,7 +88,7 @@ receive_corrections(void *instance, p2p_context *m)
 }
 
 static p2p_status
-send_solution(void *instance, p2p_context *m)
+send_solution(void *instance, p2p_method_context *m)
 {
     svogs *self = instance;
 
@@ -97,12 +98,12 @@ send_solution(void *instance, p2p_context *m)
 }
 
 static p2p_status
-receive_solution(void *instance, p2p_context *m)
+receive_solution(void *instance, p2p_method_context *m)
 {
     svogs *self = instance;
     p2p_status st = p2pi_inner_receive(&self->inner, m, self->point, m->x);
 
-    if (p2p_coin(m, 0, 0, self->inner.p))
+    if (p2p_method_bernoulli(m, 0, 0, self->inner.p))
         p2p_vec_copy(self->inner.w, p2p_view_of(m->x));
     return st;
 }
@@ -113,7 +114,7 @@ static const p2p_stage stages[] = { { p2pi_at_x, send_snapshot, NULL, receive_sn
 
 /* part and p follow the paper. Its step size of at most 1/(32 delta) is much smaller than experiments need. */
 static p2p_status
-choose(svogs *self, const p2p_setting *at)
+choose(svogs *self, const p2p_run_info *at)
 {
     double ratio = sqrt((double)at->nodes);
 
@@ -129,18 +130,18 @@ choose(svogs *self, const p2p_setting *at)
 }
 
 static p2p_status
-svogs_start(void *instance, p2p_context *m)
+svogs_start(void *instance, p2p_method_context *m)
 {
     svogs *self = instance;
 
-    P2P_TRY(p2pi_open_plain(m, &self->snapshot, P2P_GATHER, 0));
-    P2P_TRY(p2pi_open_plain(m, &self->message, P2P_GATHER, 0));
-    P2P_TRY(p2pi_open_plain(m, &self->point, P2P_GOSSIP, P2P_OPTIONAL));
+    P2P_TRY(p2pi_open_plain(m, &self->snapshot, P2P_ROUTE_GATHER, 0));
+    P2P_TRY(p2pi_open_plain(m, &self->message, P2P_ROUTE_GATHER, 0));
+    P2P_TRY(p2pi_open_plain(m, &self->point, P2P_ROUTE_GOSSIP, P2P_COLLECTIVE_OPTIONAL));
     P2P_TRY(p2pi_inner_start(&self->inner, m, stages, 2, 1));
-    P2P_TRY(p2p_vector(m, "own", P2P_OWN, 0, &self->own));
-    P2P_TRY(p2p_vector(m, "all", P2P_COMMON, 0, &self->all));
-    P2P_TRY(p2p_vector(m, "last", P2P_OWN, 0, &self->last));
-    P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->q));
+    P2P_TRY(p2p_state_vector(m, "own", P2P_STATE_LOCAL, 0, &self->own));
+    P2P_TRY(p2p_state_vector(m, "all", P2P_STATE_REPLICATED, 0, &self->all));
+    P2P_TRY(p2p_state_vector(m, "last", P2P_STATE_LOCAL, 0, &self->last));
+    P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 0, &self->q));
     return choose(self, m->setting);
 }
 
@@ -152,5 +153,5 @@ static const p2p_option options[] = {
 P2PI_METHOD(
     svogs, svogs, snapshot, "svogs",
     "variational inequalities with similar operators: inner steps on the server, corrections from a few nodes; exact",
-    "Zhang et al., NeurIPS 2024", options, .traits = P2P_METHOD_EXACT | P2P_METHOD_GAMES | P2P_METHOD_PROX,
+    "Zhang et al., NeurIPS 2024", options, .traits = P2P_METHOD_EXACT | P2P_METHOD_VI | P2P_METHOD_PROX,
     .start = svogs_start, .compressor = "identity", P2PI_STAGES(p2pi_inner_stages));

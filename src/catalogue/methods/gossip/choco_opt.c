@@ -24,17 +24,17 @@ typedef struct {
 } choco_opt;
 
 static p2p_status
-choco_opt_send(void *instance, p2p_context *m)
+choco_opt_send(void *instance, p2p_method_context *m)
 {
     choco_opt *self = instance;
 
     p2pi_optimiser_step(&self->optimiser, m->x, m->g, m->step);
     p2p_vec_sub(m->g, p2p_view_of(m->x), p2p_view_of(self->origin));
-    return p2p_send(m, self->e, p2p_view_of(m->g));
+    return p2p_collective_send(m, self->e, p2p_view_of(m->g));
 }
 
 static p2p_status
-choco_opt_receive(void *instance, p2p_context *m)
+choco_opt_receive(void *instance, p2p_method_context *m)
 {
     choco_opt *self = instance;
 
@@ -42,7 +42,7 @@ choco_opt_receive(void *instance, p2p_context *m)
 }
 
 static p2p_status
-choco_opt_start(void *instance, p2p_context *m)
+choco_opt_start(void *instance, p2p_method_context *m)
 {
     choco_opt *self = instance;
     p2pi_compression c;
@@ -50,7 +50,7 @@ choco_opt_start(void *instance, p2p_context *m)
     P2P_TRY(p2pi_auto_gossip(m, &c, &self->gossip));
     P2P_TRY(p2pi_optimiser_auto_step(&self->rule, m, 1));
     P2P_TRY(p2pi_open_references(m, "e", 1, c.flags, &self->e));
-    P2P_TRY(p2p_vector(m, "origin", P2P_OWN, 0, &self->origin));
+    P2P_TRY(p2p_state_vector(m, "origin", P2P_STATE_LOCAL, 0, &self->origin));
     if (self->same_start)
         p2p_vec_copy(self->origin, p2p_view_of(m->x));
     m->separable = P2P_SEPARABLE_BY_ENTRIES;

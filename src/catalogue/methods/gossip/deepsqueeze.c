@@ -16,26 +16,26 @@ typedef struct {
 } deepsqueeze;
 
 static p2p_status
-deepsqueeze_send(void *instance, p2p_context *m)
+deepsqueeze_send(void *instance, p2p_method_context *m)
 {
     deepsqueeze *self = instance;
 
     p2p_vec_axpy(m->x, -m->step, p2p_view_of(m->g));
-    return p2p_send(m, self->q, p2p_view_of(m->x));
+    return p2p_collective_send(m, self->q, p2p_view_of(m->x));
 }
 
 static p2p_status
-deepsqueeze_receive(void *instance, p2p_context *m)
+deepsqueeze_receive(void *instance, p2p_method_context *m)
 {
     deepsqueeze *self = instance;
 
-    P2P_TRY(p2p_sent(m, self->q, m->g));
+    P2P_TRY(p2p_collective_own_message(m, self->q, m->g));
     p2p_vec_axpy(m->x, -self->gossip, p2p_view_of(m->g));
-    return p2p_receive_into(m, self->q, 1, p2p_view_of(m->x), self->gossip, m->x);
+    return p2p_collective_receive_into(m, self->q, 1, p2p_view_of(m->x), self->gossip, m->x);
 }
 
 static p2p_status
-deepsqueeze_start(void *instance, p2p_context *m)
+deepsqueeze_start(void *instance, p2p_method_context *m)
 {
     const double step_factor = 0.1;
     deepsqueeze *self = instance;
@@ -43,11 +43,13 @@ deepsqueeze_start(void *instance, p2p_context *m)
 
     m->separable = P2P_SEPARABLE_BY_ENTRIES;
     P2P_TRY(p2pi_auto_gossip(m, &c, &self->gossip));
-    P2P_TRY(p2p_auto_step(m, step_factor, 2));
-    if (c.flags & P2P_SCALED) /* a random entry arrives late, and 1 / delta times too large */
+    P2P_TRY(p2p_method_auto_step(m, step_factor, 2));
+    if (c.flags & P2P_COLLECTIVE_SCALED) /* a random entry arrives late, and 1 / delta times too large */
         self->gossip *= c.delta;
-    return p2p_open(m, &self->q,
-                    &(p2p_collective_config){ .name = "r", .memory = P2P_ERROR, .flags = P2P_BY_RULE | c.flags });
+    return p2p_collective_open(m, &self->q,
+                               &(p2p_collective_config){ .name = "r",
+                                                         .memory = P2P_MEMORY_ERROR_FEEDBACK,
+                                                         .flags = P2P_COLLECTIVE_AGGREGATED | c.flags });
 }
 
 static const p2p_stage stages[] = { { p2pi_at_x, deepsqueeze_send, NULL, deepsqueeze_receive } };

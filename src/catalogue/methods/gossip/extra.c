@@ -18,7 +18,7 @@ typedef struct {
 } extra;
 
 static p2p_status
-extra_send(void *instance, p2p_context *m)
+extra_send(void *instance, p2p_method_context *m)
 {
     extra *self = instance;
 
@@ -26,27 +26,27 @@ extra_send(void *instance, p2p_context *m)
         p2p_duals_blend(m, self->p, m->step / m->step_before, NULL, 0);
     p2p_duals_guess(m, self->p, -m->step, p2p_view_of(m->g));
     p2p_vec_combine3(m->g, 1, p2p_view_of(m->x), -m->step, p2p_view_of(m->g), -1, p2p_duals_sum(m, self->p));
-    return p2p_send(m, self->mix, p2p_view_of(m->x));
+    return p2p_collective_send(m, self->mix, p2p_view_of(m->x));
 }
 
 static p2p_status
-extra_receive(void *instance, p2p_context *m)
+extra_receive(void *instance, p2p_method_context *m)
 {
     extra *self = instance;
 
-    P2P_TRY(p2p_laplacian(m, self->mix, 0.5, self->p, m->x));
+    P2P_TRY(p2p_collective_laplacian(m, self->mix, 0.5, self->p, m->x));
     p2p_vec_sub(m->x, p2p_view_of(m->g), p2p_view_of(m->x));
-    return p2p_prox(m, m->step, m->x);
+    return p2p_method_prox(m, m->step, m->x);
 }
 
 static p2p_status
-extra_start(void *instance, p2p_context *m)
+extra_start(void *instance, p2p_method_context *m)
 {
     extra *self = instance;
 
-    P2P_TRY(p2p_auto_step(m, 0.5, 2 - m->setting->beta)); /* the limit is lambda_min(I + W) */
+    P2P_TRY(p2p_method_auto_step(m, 0.5, 2 - m->setting->beta)); /* the limit is lambda_min(I + W) */
     m->separable = P2P_SEPARABLE_BY_ENTRIES;
-    P2P_TRY(p2pi_open_plain(m, &self->mix, P2P_GOSSIP, P2P_BY_RULE));
+    P2P_TRY(p2pi_open_plain(m, &self->mix, P2P_ROUTE_GOSSIP, P2P_COLLECTIVE_AGGREGATED));
     return p2p_duals_new(m, "p", &self->p);
 }
 

@@ -31,40 +31,40 @@ typedef struct {
 
 /* z = x - step (g + d) */
 static void
-descend(lead *self, p2p_context *m, p2p_vec z)
+descend(lead *self, p2p_method_context *m, p2p_vec z)
 {
     p2p_vec_combine3(z, 1, p2p_view_of(m->x), -m->step, p2p_view_of(m->g), -m->step, p2p_duals_sum(m, self->d));
 }
 
 static p2p_status
-lead_send(void *instance, p2p_context *m)
+lead_send(void *instance, p2p_method_context *m)
 {
     lead *self = instance;
 
     if (m->round == 0)
-        return p2p_send_change(m, self->first, p2p_view_of(m->x));
+        return p2p_collective_send_innovation(m, self->first, p2p_view_of(m->x));
     p2p_duals_guess(m, self->d, -1, p2p_view_of(m->g));
     descend(self, m, self->y);
-    return p2p_send(m, self->later, p2p_view_of(self->y));
+    return p2p_collective_send(m, self->later, p2p_view_of(self->y));
 }
 
 static p2p_status
-lead_receive(void *instance, p2p_context *m)
+lead_receive(void *instance, p2p_method_context *m)
 {
     lead *self = instance;
     const double gain = self->gossip / (2 * m->step);
 
     if (m->round > 0)
-        P2P_TRY(p2p_laplacian(m, self->later, gain, self->d, P2PI_UNWANTED(m)));
+        P2P_TRY(p2p_collective_laplacian(m, self->later, gain, self->d, P2PI_UNWANTED(m)));
     descend(self, m, m->x);
-    return p2p_prox(m, m->step, m->x);
+    return p2p_method_prox(m, m->step, m->x);
 }
 
 /* ---- automatic parameters */
 
 /* The dual integrates the compression error. If that is large, both gains shrink with delta = 1 / (1 + omega). */
 static p2p_status
-unbiased_gains(lead *self, p2p_context *m)
+unbiased_gains(lead *self, p2p_method_context *m)
 {
     p2pi_compression c;
 
@@ -75,38 +75,41 @@ unbiased_gains(lead *self, p2p_context *m)
 }
 
 static p2p_status
-choose_parameters(lead *self, p2p_context *m)
+choose_parameters(lead *self, p2p_method_context *m)
 {
     const p2p_compressor_constants *c;
 
-    P2P_TRY(p2p_constants(m, NULL, 0, &c, NULL));
-    if (c->traits & P2P_UNBIASED)
+    P2P_TRY(p2p_method_compressor_constants(m, NULL, 0, &c, NULL));
+    if (c->traits & P2P_COMPRESSOR_UNBIASED)
         P2P_TRY(unbiased_gains(self, m));
     if (p2p_is_auto(self->gossip))
         return p2p_fail(P2P_ENOTSUP, "method \"lead\": gossip=auto requires an unbiased compressor such as qinf; "
                                      "with a biased one, set gossip to at most 0.1");
     p2pi_if_auto(&self->alpha, 0.5);
-    return p2p_auto_step(m, 1, 2);
+    return p2p_method_auto_step(m, 1, 2);
 }
 
 /* ---- start */
 
 static p2p_status
-lead_start(void *instance, p2p_context *m)
+lead_start(void *instance, p2p_method_context *m)
 {
-    p2p_collective_config config = {
-        .name = "h", .compressor = "identity", .memory = P2P_REFERENCE, .rate = 1, .gain = 1, .flags = P2P_BY_RULE
-    };
+    p2p_collective_config config = { .name = "h",
+                                     .compressor = "identity",
+                                     .memory = P2P_MEMORY_REFERENCE,
+                                     .rate = 1,
+                                     .gain = 1,
+                                     .flags = P2P_COLLECTIVE_AGGREGATED };
     lead *self = instance;
 
     m->separable = P2P_SEPARABLE_BY_ENTRIES;
     P2P_TRY(choose_parameters(self, m));
-    P2P_TRY(p2p_open(m, &self->first, &config));
+    P2P_TRY(p2p_collective_open(m, &self->first, &config));
     config.of = self->first;
     config.compressor = NULL;
     config.rate = self->alpha;
-    P2P_TRY(p2p_open(m, &self->later, &config));
-    P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->y));
+    P2P_TRY(p2p_collective_open(m, &self->later, &config));
+    P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 0, &self->y));
     return p2p_duals_new(m, "d", &self->d);
 }
 

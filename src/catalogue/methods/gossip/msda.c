@@ -25,33 +25,33 @@ typedef struct {
 
 /* Returns 1 / sqrt(L / mu), taking L = 1 / step. */
 static double
-local_rate(const msda *self, const p2p_context *m)
+local_rate(const msda *self, const p2p_method_context *m)
 {
     return fmin(1, sqrt(m->step * self->mu));
 }
 
 static p2p_view
-msda_point(void *instance, p2p_context *m)
+msda_point(void *instance, p2p_method_context *m)
 {
     msda *self = instance;
 
     if (m->pass == 0 || m->pass == (size_t)self->local)
         p2p_vec_copy(self->v, p2p_view_of(m->x));
-    return m->pass < (size_t)self->local ? p2p_view_of(self->v) : p2p_nothing;
+    return m->pass < (size_t)self->local ? p2p_view_of(self->v) : P2P_NO_VECTOR;
 }
 
 /*
  * The first `local` passes take Nesterov steps on f_i(x) - z'x, with the extrapolated point v. Later passes send v.
  */
 static p2p_status
-msda_send(void *instance, p2p_context *m)
+msda_send(void *instance, p2p_method_context *m)
 {
     msda *self = instance;
     const double q = local_rate(self, m), momentum = (1 - q) / (1 + q);
     const p2p_vec next = m->g;
 
     if (m->pass >= (size_t)self->local)
-        return p2p_send(m, self->mixing.mix, p2p_view_of(self->v));
+        return p2p_collective_send(m, self->mixing.mix, p2p_view_of(self->v));
     p2p_vec_combine3(next, 1, p2p_view_of(self->v), -m->step, p2p_view_of(m->g), m->step, p2p_duals_sum(m, self->z));
     p2p_vec_combine(self->v, 1 + momentum, p2p_view_of(next), -momentum, p2p_view_of(m->x));
     p2p_vec_copy(m->x, p2p_view_of(next));
@@ -60,7 +60,7 @@ msda_send(void *instance, p2p_context *m)
 
 /* z <- y' + momentum (y' - y) and y <- y', where z holds y' on entry. mixing.d is scratch for the old y. */
 static void
-extrapolate(msda *self, p2p_context *m, double c)
+extrapolate(msda *self, p2p_method_context *m, double c)
 {
     const double q = local_rate(self, m) * (1 - c) / (1 + c), momentum = (1 - q) / (1 + q);
 
@@ -74,7 +74,7 @@ extrapolate(msda *self, p2p_context *m, double c)
  * c. The first `local` passes exchange nothing.
  */
 static p2p_status
-msda_receive(void *instance, p2p_context *m)
+msda_receive(void *instance, p2p_method_context *m)
 {
     msda *self = instance;
     const int64_t hop = (int64_t)m->pass - self->local;
@@ -94,19 +94,19 @@ msda_receive(void *instance, p2p_context *m)
 
 /* The dual momentum amplifies the error of x by sqrt(kappa), so the local steps must reduce it by more than that. */
 static p2p_status
-msda_start(void *instance, p2p_context *m)
+msda_start(void *instance, p2p_method_context *m)
 {
     msda *self = instance;
 
     P2P_TRY(p2pi_need_all_samples(m));
     P2P_TRY(p2pi_accelerated_start(&self->mixing, m, &self->mu, &self->hops));
-    P2P_TRY(p2p_auto_step(m, 1, 4.0 / 3));
+    P2P_TRY(p2p_method_auto_step(m, 1, 4.0 / 3));
     P2P_TRY(p2p_duals_new(m, "y", &self->y));
     P2P_TRY(p2p_duals_new(m, "z", &self->z));
     if (self->local == P2P_AUTO_INT)
         self->local = (int64_t)fmin(1e6, ceil((3 - log(local_rate(self, m))) / local_rate(self, m)));
-    p2p_repeat(m, (size_t)(self->local + self->hops));
-    return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->v);
+    p2p_method_set_passes(m, (size_t)(self->local + self->hops));
+    return p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 0, &self->v);
 }
 
 /* ---- the tables */

@@ -27,13 +27,13 @@ typedef struct {
 
 /* v holds x_g until the first hop. */
 static p2p_view
-opapc_point(void *instance, p2p_context *m)
+opapc_point(void *instance, p2p_method_context *m)
 {
     opapc *self = instance;
     const double c = p2pi_chebyshev_rate(&self->mixing, self->hops);
 
     if (m->pass > 0)
-        return p2p_nothing;
+        return P2P_NO_VECTOR;
     self->tau = fmin(1, sqrt(m->step * self->mu) * (1 + c) / (2 * (1 - c)));
     self->eta = m->step / (4 * self->tau);
     self->theta = (1 + c * c) / (self->eta * (1 + c) * (1 + c));
@@ -43,7 +43,7 @@ opapc_point(void *instance, p2p_context *m)
 
 /* During the hops, x holds u, and x_f lacks the term of x'. */
 static p2p_status
-opapc_send(void *instance, p2p_context *m)
+opapc_send(void *instance, p2p_method_context *m)
 {
     opapc *self = instance;
     const double shrink = 1 / (1 + self->eta * self->mu);
@@ -54,7 +54,7 @@ opapc_send(void *instance, p2p_context *m)
         p2p_vec_axpby(m->x, -shrink * self->eta, p2p_view_of(m->g), shrink);
         p2p_vec_copy(self->v, p2p_view_of(m->x));
     }
-    return p2p_send(m, self->mixing.mix, p2p_view_of(self->v));
+    return p2p_collective_send(m, self->mixing.mix, p2p_view_of(self->v));
 }
 
 /*
@@ -62,7 +62,7 @@ opapc_send(void *instance, p2p_context *m)
  * v.
  */
 static p2p_status
-opapc_receive(void *instance, p2p_context *m)
+opapc_receive(void *instance, p2p_method_context *m)
 {
     opapc *self = instance;
     const double pull = self->eta * self->theta / (1 + self->eta * self->mu);
@@ -79,16 +79,16 @@ opapc_receive(void *instance, p2p_context *m)
 /* ---- start */
 
 static p2p_status
-opapc_start(void *instance, p2p_context *m)
+opapc_start(void *instance, p2p_method_context *m)
 {
     opapc *self = instance;
 
     P2P_TRY(p2p_duals_new(m, "y", &self->y));
     P2P_TRY(p2pi_accelerated_start(&self->mixing, m, &self->mu, &self->hops));
-    P2P_TRY(p2p_auto_step(m, 1, 4));
-    P2P_TRY(p2pi_copy_of_x(m, "x-f", P2P_OWN, &self->x_f));
-    p2p_repeat(m, (size_t)self->hops);
-    return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->v);
+    P2P_TRY(p2p_method_auto_step(m, 1, 4));
+    P2P_TRY(p2pi_copy_of_x(m, "x-f", P2P_STATE_LOCAL, &self->x_f));
+    p2p_method_set_passes(m, (size_t)self->hops);
+    return p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 0, &self->v);
 }
 
 /* ---- the tables */

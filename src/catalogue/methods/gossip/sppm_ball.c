@@ -32,14 +32,14 @@ typedef struct {
 
 /* Returns the number of this round within the flood. It is negative while the cohort works. */
 static int64_t
-flood_round(const ball *self, const p2p_context *m)
+flood_round(const ball *self, const p2p_method_context *m)
 {
     return m->round % self->period - self->inner;
 }
 
 /* Returns the hops that the vector of the centre has travelled, or -1 if gradients travel back in this pass. */
 static double
-outwards(const ball *self, const p2p_context *m)
+outwards(const ball *self, const p2p_method_context *m)
 {
     if (flood_round(self, m) >= 0)
         return (double)(flood_round(self, m) * 2 * self->radius) + (double)m->pass;
@@ -47,7 +47,7 @@ outwards(const ball *self, const p2p_context *m)
 }
 
 static p2p_vec
-travelling(const ball *self, const p2p_context *m)
+travelling(const ball *self, const p2p_method_context *m)
 {
     return flood_round(self, m) >= 0 ? m->x : self->v;
 }
@@ -60,14 +60,14 @@ reaches(const ball *self, size_t pass)
 }
 
 static bool
-needs_gradient(const ball *self, const p2p_context *m)
+needs_gradient(const ball *self, const p2p_method_context *m)
 {
     return flood_round(self, m) < 0 && m->pass == (size_t)self->radius && self->distance >= 0;
 }
 
 /* A new centre begins at y = x. The centre sends y in each round of the cohort, and at the beginning of the flood. */
 static void
-begin_round(ball *self, p2p_context *m)
+begin_round(ball *self, p2p_method_context *m)
 {
     const uint32_t first = m->round - m->round % self->period;
     const double u = p2pi_first_uniform(m, P2P_NODE_SHARED, first, P2P_STREAM_METHOD);
@@ -84,13 +84,13 @@ begin_round(ball *self, p2p_context *m)
 }
 
 static p2p_view
-ball_point(void *self, p2p_context *m)
+ball_point(void *self, p2p_method_context *m)
 {
-    return needs_gradient(self, m) ? p2p_view_of(((ball *)self)->v) : p2p_nothing;
+    return needs_gradient(self, m) ? p2p_view_of(((ball *)self)->v) : P2P_NO_VECTOR;
 }
 
 static p2p_status
-ball_send(void *instance, p2p_context *m)
+ball_send(void *instance, p2p_method_context *m)
 {
     ball *self = instance;
     const double hops = outwards(self, m);
@@ -101,12 +101,12 @@ ball_send(void *instance, p2p_context *m)
     if (needs_gradient(self, m))
         p2p_vec_copy(self->v, p2p_view_of(m->g));
     sends = hops >= 0 ? self->distance == hops : reaches(self, m->pass);
-    return p2p_send(m, self->near, sends ? p2p_view_of(travelling(self, m)) : p2p_nothing);
+    return p2p_collective_send(m, self->near, sends ? p2p_view_of(travelling(self, m)) : P2P_NO_VECTOR);
 }
 
 /* v <- sum_j w_ij v_j over the nodes that have sent. In the last pass, only the centre is left, and it moves y. */
 static void
-mix_gradients(ball *self, p2p_context *m)
+mix_gradients(ball *self, p2p_method_context *m)
 {
     const double pull = m->step / self->gamma;
 
@@ -119,7 +119,7 @@ mix_gradients(ball *self, p2p_context *m)
 }
 
 static p2p_status
-ball_receive(void *instance, p2p_context *m)
+ball_receive(void *instance, p2p_method_context *m)
 {
     ball *self = instance;
     const double hops = outwards(self, m);
@@ -127,7 +127,7 @@ ball_receive(void *instance, p2p_context *m)
 
     if (hops < 0 && reaches(self, m->pass + 1))
         mix_gradients(self, m);
-    for (size_t i = 0; hops >= 0 && self->distance < 0 && p2p_hear_one(m, self->near, i, &h); i++)
+    for (size_t i = 0; hops >= 0 && self->distance < 0 && p2p_collective_message(m, self->near, i, &h); i++)
         if (h.v.data != NULL) {
             p2p_vec_copy(travelling(self, m), h.v);
             self->distance = hops + 1;
@@ -138,7 +138,7 @@ ball_receive(void *instance, p2p_context *m)
 /* ---- automatic parameters */
 
 static p2p_status
-choose_step(ball *self, p2p_context *m)
+choose_step(ball *self, p2p_method_context *m)
 {
     const double L = m->setting->smoothness;
     double factor;
@@ -148,13 +148,13 @@ choose_step(ball *self, p2p_context *m)
                                     "problem does not provide; set a value, such as gamma=1");
     p2pi_if_auto(&self->gamma, 0.1 / L);
     factor = L > 0 ? 1 / (1 + 1 / (self->gamma * L)) : 1;
-    return p2p_auto_step(m, factor, 2 * factor);
+    return p2p_method_auto_step(m, factor, 2 * factor);
 }
 
 /* ---- start */
 
 static p2p_status
-ball_start(void *instance, p2p_context *m)
+ball_start(void *instance, p2p_method_context *m)
 {
     ball *self = instance;
     const size_t passes = 2 * (size_t)self->radius, diameter = m->setting->diameter;
@@ -165,13 +165,13 @@ ball_start(void *instance, p2p_context *m)
             "method \"sppm-ball\": a cohort stays active for several rounds: expected a static, undirected topology");
     self->period = (uint32_t)((size_t)self->inner + 1 + (diameter > 0 ? diameter - 1 : 0) / passes);
     self->distance = -1;
-    p2p_repeat(m, passes);
+    p2p_method_set_passes(m, passes);
     P2P_TRY(choose_step(self, m));
-    P2P_TRY(p2pi_open_plain(m, &self->near, P2P_GOSSIP, P2P_SILENT));
-    P2P_TRY(p2p_vector(m, "y", P2P_OWN, 0, &self->y));
-    P2P_TRY(p2p_number(m, "leads", P2P_OWN, &self->leads));
-    P2P_TRY(p2p_number(m, "distance", P2P_OWN, &self->distance));
-    return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->v);
+    P2P_TRY(p2pi_open_plain(m, &self->near, P2P_ROUTE_GOSSIP, P2P_COLLECTIVE_SILENT));
+    P2P_TRY(p2p_state_vector(m, "y", P2P_STATE_LOCAL, 0, &self->y));
+    P2P_TRY(p2p_state_scalar(m, "leads", P2P_STATE_LOCAL, &self->leads));
+    P2P_TRY(p2p_state_scalar(m, "distance", P2P_STATE_LOCAL, &self->distance));
+    return p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 0, &self->v);
 }
 
 /* ---- the tables */

@@ -42,7 +42,7 @@ block_of(const a2sgd *self, p2p_vec g, size_t b)
 }
 
 static p2p_status
-send_pairs(void *instance, p2p_context *m)
+send_pairs(void *instance, p2p_method_context *m)
 {
     a2sgd *self = instance;
 
@@ -50,7 +50,7 @@ send_pairs(void *instance, p2p_context *m)
         p2p_signed_means(p2p_view_of(block_of(self, m->g, b)), self->own + 2 * b);
     for (size_t i = 0; i < self->message.dim; i++)
         p2p_vec_set(self->message, i, i < 2 * self->blocks ? self->own[i] : 1);
-    return p2p_send(m, self->pairs, p2p_view_of(self->message));
+    return p2p_collective_send(m, self->pairs, p2p_view_of(self->message));
 }
 
 /*
@@ -58,7 +58,7 @@ send_pairs(void *instance, p2p_context *m)
  * With gossip, the last entry of the message is the total weight.
  */
 static p2p_status
-receive_pairs(void *instance, p2p_context *m)
+receive_pairs(void *instance, p2p_method_context *m)
 {
     a2sgd *self = instance;
     const p2p_view mean = p2p_view_of(self->message);
@@ -67,7 +67,7 @@ receive_pairs(void *instance, p2p_context *m)
         p2pi_add_neighbours(m, self->pairs, self->message);
         p2p_vec_scale(self->message, 1 / p2p_vec_get(mean, mean.dim - 1));
     } else {
-        P2P_TRY(p2p_receive(m, self->pairs, self->message));
+        P2P_TRY(p2p_collective_receive(m, self->pairs, self->message));
     }
     for (size_t b = 0; b < self->blocks; b++)
         p2p_map(P2P_MAP_SHIFT, block_of(self, m->g, b),
@@ -78,42 +78,43 @@ receive_pairs(void *instance, p2p_context *m)
 }
 
 static bool
-is_sync_round(const a2sgd *self, const p2p_context *m)
+is_sync_round(const a2sgd *self, const p2p_method_context *m)
 {
     return self->sync > 0 && (m->round + 1) % self->sync == 0;
 }
 
 static p2p_status
-send_model(void *instance, p2p_context *m)
+send_model(void *instance, p2p_method_context *m)
 {
     a2sgd *self = instance;
 
-    return is_sync_round(self, m) ? p2p_send(m, self->models, p2p_view_of(m->x)) : P2P_OK;
+    return is_sync_round(self, m) ? p2p_collective_send(m, self->models, p2p_view_of(m->x)) : P2P_OK;
 }
 
 /* Only node 0 warns. */
 static void
-warn_if_models_differ(a2sgd *self, p2p_context *m, p2p_view mean)
+warn_if_models_differ(a2sgd *self, p2p_method_context *m, p2p_view mean)
 {
     const double spread = p2p_vec_distance(p2p_view_of(m->x), mean), size = p2p_vec_norm2(mean);
 
     if (m->setting->rank != 0 || self->warned || !(spread > SPREAD_MAX * size))
         return;
     self->warned = true;
-    p2p_warn(m,
-             "method \"a2sgd\": the models differ by %.0f %% of their mean after %lld rounds, because the method "
-             "assumes similar data at all nodes; a smaller sync keeps the models closer together",
-             100 * spread / size, (long long)self->sync);
+    p2p_method_warn(
+        m,
+        "method \"a2sgd\": the models differ by %.0f %% of their mean after %lld rounds, because the method "
+        "assumes similar data at all nodes; a smaller sync keeps the models closer together",
+        100 * spread / size, (long long)self->sync);
 }
 
 static p2p_status
-receive_model(void *instance, p2p_context *m)
+receive_model(void *instance, p2p_method_context *m)
 {
     a2sgd *self = instance;
     const p2p_vec mean = m->g;
 
     if (is_sync_round(self, m)) {
-        P2P_TRY(p2p_receive(m, self->models, mean));
+        P2P_TRY(p2p_collective_receive(m, self->models, mean));
         if (self->sync > 1)
             warn_if_models_differ(self, m, p2p_view_of(mean));
         p2p_vec_copy(m->x, p2p_view_of(mean));
@@ -124,7 +125,7 @@ receive_model(void *instance, p2p_context *m)
 /* ---- start */
 
 static p2p_status
-open_means(a2sgd *self, p2p_context *m)
+open_means(a2sgd *self, p2p_method_context *m)
 {
     const p2p_collective_config pairs = { .compressor = "identity", .dim = 2 * self->blocks + 1 };
     const p2p_collective_config models = { .compressor = "identity", .dim = m->x.dim };
@@ -132,26 +133,26 @@ open_means(a2sgd *self, p2p_context *m)
 
     self->gossips = st == P2P_ENOTSUP;
     if (self->gossips)
-        st = p2p_open(m, &self->pairs, &pairs);
+        st = p2p_collective_open(m, &self->pairs, &pairs);
     if (st != P2P_OK || self->sync == 0)
         return st;
-    return self->gossips ? p2p_open(m, &self->models, &models)
+    return self->gossips ? p2p_collective_open(m, &self->models, &models)
                          : p2pi_open_sum(m, &self->models, "identity", m->x.dim, 1);
 }
 
 static p2p_status
-a2sgd_start(void *instance, p2p_context *m)
+a2sgd_start(void *instance, p2p_method_context *m)
 {
     a2sgd *self = instance;
 
     self->blocks = 1;
     if (self->per == PER_LAYER)
         p2p_problem_layers(m->problem, &self->blocks, &self->layers);
-    if ((self->own = p2p_alloc(m, 2 * self->blocks * sizeof *self->own)) == NULL)
+    if ((self->own = p2p_method_alloc(m, 2 * self->blocks * sizeof *self->own)) == NULL)
         return P2P_ENOMEM;
     P2P_TRY(p2pi_optimiser_auto_step(&self->optimiser_options, m, 1));
     P2P_TRY(open_means(self, m));
-    P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, 2 * self->blocks + (size_t)self->gossips, &self->message));
+    P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 2 * self->blocks + (size_t)self->gossips, &self->message));
     return p2pi_optimiser_start(&self->optimiser, m, &self->optimiser_options);
 }
 

@@ -87,7 +87,7 @@ prune(fedp3 *self, const trained_layer *l, double share, p2p_vec w)
 
 /* Copy the layers that this node does not train from x to w, and prune them. */
 static void
-borrow_layers(fedp3 *self, const p2p_context *m)
+borrow_layers(fedp3 *self, const p2p_method_context *m)
 {
     const double u = self->local == LOCAL_FIXED
                          ? 0
@@ -106,7 +106,7 @@ borrow_layers(fedp3 *self, const p2p_context *m)
 /* ---- a round */
 
 static p2p_view
-pruned_model(void *instance, p2p_context *m)
+pruned_model(void *instance, p2p_method_context *m)
 {
     fedp3 *self = instance;
 
@@ -119,14 +119,14 @@ pruned_model(void *instance, p2p_context *m)
 }
 
 static bool
-is_last_pass(const fedp3 *self, const p2p_context *m)
+is_last_pass(const fedp3 *self, const p2p_method_context *m)
 {
     return m->pass + 1 == (size_t)self->tau;
 }
 
 /* Adds Gaussian noise with the standard deviation `noise`, from a separate random stream for each layer. */
 static void
-add_noise(const fedp3 *self, const p2p_context *m, size_t layer, p2p_vec x)
+add_noise(const fedp3 *self, const p2p_method_context *m, size_t layer, p2p_vec x)
 {
     p2p_random r = p2p_random_open(m->setting->seed, (uint32_t)m->setting->rank, m->round,
                                    P2P_STREAM_METHOD + 16 * (uint32_t)(layer + 1));
@@ -163,7 +163,7 @@ take_mean(trained_layer *l, p2p_vec sum, p2p_vec x)
 }
 
 static p2p_status
-send_layers(void *instance, p2p_context *m)
+send_layers(void *instance, p2p_method_context *m)
 {
     fedp3 *self = instance;
 
@@ -176,13 +176,14 @@ send_layers(void *instance, p2p_context *m)
             continue;
         if (l->own)
             add_noise(self, m, i, entries_of(l, self->w));
-        P2P_TRY(p2p_send(m, l->up, l->own ? p2p_view_of(message_of(self, l, self->w, self->weight)) : p2p_nothing));
+        P2P_TRY(p2p_collective_send(
+            m, l->up, l->own ? p2p_view_of(message_of(self, l, self->w, self->weight)) : P2P_NO_VECTOR));
     }
     return P2P_OK;
 }
 
 static p2p_status
-receive_layers(void *instance, p2p_context *m)
+receive_layers(void *instance, p2p_method_context *m)
 {
     fedp3 *self = instance;
 
@@ -202,7 +203,7 @@ receive_layers(void *instance, p2p_context *m)
 }
 
 static p2p_status
-send_means(void *instance, p2p_context *m)
+send_means(void *instance, p2p_method_context *m)
 {
     fedp3 *self = instance;
 
@@ -210,14 +211,14 @@ send_means(void *instance, p2p_context *m)
         const trained_layer *l = &self->layer[i];
 
         if (l->down != NULL)
-            P2P_TRY(p2p_send(m, l->down,
-                             m->root && l->changed ? p2p_view_of(message_of(self, l, m->x, 1)) : p2p_nothing));
+            P2P_TRY(p2p_collective_send(
+                m, l->down, m->root && l->changed ? p2p_view_of(message_of(self, l, m->x, 1)) : P2P_NO_VECTOR));
     }
     return P2P_OK;
 }
 
 static p2p_status
-receive_means(void *instance, p2p_context *m)
+receive_means(void *instance, p2p_method_context *m)
 {
     fedp3 *self = instance;
 
@@ -226,7 +227,7 @@ receive_means(void *instance, p2p_context *m)
         const p2p_vec mean = p2pi_slice(self->message, 0, l->dim + 1);
 
         if (l->down != NULL && !m->root) {
-            P2P_TRY(p2p_receive(m, l->down, mean));
+            P2P_TRY(p2p_collective_receive(m, l->down, mean));
             take_mean(l, mean, m->x);
         }
     }
@@ -236,7 +237,7 @@ receive_means(void *instance, p2p_context *m)
 /* ---- start */
 
 static p2p_status
-find_layers(fedp3 *self, const p2p_context *m)
+find_layers(fedp3 *self, const p2p_method_context *m)
 {
     const p2p_layer *layer;
     size_t count;
@@ -259,7 +260,7 @@ find_layers(fedp3 *self, const p2p_context *m)
 
 /* Each node trains the last layer and some random others. */
 static void
-assign_layers(fedp3 *self, p2p_context *m)
+assign_layers(fedp3 *self, p2p_method_context *m)
 {
     const size_t others = self->layers - 1;
     size_t order[LAYERS_MAX], trainers[LAYERS_MAX] = { 0 }, idle = others;
@@ -275,28 +276,29 @@ assign_layers(fedp3 *self, p2p_context *m)
         }
     }
     if (idle > 0)
-        p2p_warn(m, "method \"fedp3\": no node trains %zu of %zu layers: increase layers=", idle, self->layers);
+        p2p_method_warn(m, "method \"fedp3\": no node trains %zu of %zu layers: increase layers=", idle,
+                        self->layers);
 }
 
 /* Only a star needs a broadcast. */
 static p2p_status
-open_layer(trained_layer *l, p2p_context *m)
+open_layer(trained_layer *l, p2p_method_context *m)
 {
     const size_t roots = m->setting->roots;
-    p2p_collective_config config = { .route = roots > 0 ? P2P_GATHER : P2P_GOSSIP,
+    p2p_collective_config config = { .route = roots > 0 ? P2P_ROUTE_GATHER : P2P_ROUTE_GOSSIP,
                                      .compressor = "identity",
                                      .dim = l->dim + 1,
-                                     .flags = P2P_OPTIONAL };
+                                     .flags = P2P_COLLECTIVE_OPTIONAL };
 
-    P2P_TRY(p2p_open(m, &l->up, &config));
-    config.route = P2P_BROADCAST;
+    P2P_TRY(p2p_collective_open(m, &l->up, &config));
+    config.route = P2P_ROUTE_BROADCAST;
     if (roots > 0 && roots < m->setting->nodes)
-        return p2p_open(m, &l->down, &config);
+        return p2p_collective_open(m, &l->down, &config);
     return P2P_OK;
 }
 
 static p2p_status
-fedp3_start(void *instance, p2p_context *m)
+fedp3_start(void *instance, p2p_method_context *m)
 {
     fedp3 *self = instance;
     size_t most = 0;
@@ -306,14 +308,14 @@ fedp3_start(void *instance, p2p_context *m)
         most = self->layer[l].dim > most ? self->layer[l].dim : most;
         P2P_TRY(open_layer(&self->layer[l], m));
     }
-    P2P_TRY(p2p_auto_step(m, 1, 2));
-    P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->w));
-    P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, most + 1, &self->message));
+    P2P_TRY(p2p_method_auto_step(m, 1, 2));
+    P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 0, &self->w));
+    P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, most + 1, &self->message));
     assign_layers(self, m);
-    p2p_repeat(m, (size_t)self->tau);
+    p2p_method_set_passes(m, (size_t)self->tau);
     self->weight = self->agg == WEIGHTED ? (double)p2p_problem_samples(m->problem) : 1;
-    self->kept = p2p_alloc(m, most * sizeof *self->kept);
-    self->work = p2p_alloc(m, p2p_largest_work(most));
+    self->kept = p2p_method_alloc(m, most * sizeof *self->kept);
+    self->work = p2p_method_alloc(m, p2p_largest_work(most));
     return self->kept != NULL && self->work != NULL ? P2P_OK : P2P_ENOMEM;
 }
 

@@ -24,60 +24,60 @@ typedef struct {
 /* ---- a round */
 
 static bool
-averages(const liec *self, const p2p_context *m)
+averages(const liec *self, const p2p_method_context *m)
 {
     return (m->round + 1) % (uint32_t)self->period == 0;
 }
 
 static p2p_status
-send_up(void *instance, p2p_context *m)
+send_up(void *instance, p2p_method_context *m)
 {
     liec *self = instance;
 
-    p2p_use_other(m, self->base.up, (size_t)averages(self, m));
-    P2P_TRY(p2p_send(m, self->base.up, p2p_view_of(m->g)));
+    p2p_collective_use_compressor(m, self->base.up, (size_t)averages(self, m));
+    P2P_TRY(p2p_collective_send(m, self->base.up, p2p_view_of(m->g)));
     if (!averages(self, m))
         return P2P_OK;
-    return p2p_send(m, self->models, p2p_view_of(m->x));
+    return p2p_collective_send(m, self->models, p2p_view_of(m->x));
 }
 
 static p2p_status
-receive_up(void *instance, p2p_context *m)
+receive_up(void *instance, p2p_method_context *m)
 {
     liec *self = instance;
 
     if (averages(self, m)) {
-        P2P_TRY(p2p_receive(m, self->models, self->r));
+        P2P_TRY(p2p_collective_receive(m, self->models, self->r));
     } else {
-        P2P_TRY(p2p_sent(m, self->base.up, self->r));
+        P2P_TRY(p2p_collective_own_message(m, self->base.up, self->r));
         p2p_vec_sub(self->r, p2p_view_of(m->g), p2p_view_of(self->r));
     }
-    return p2p_receive(m, self->base.up, self->base.out);
+    return p2p_collective_receive(m, self->base.up, self->base.out);
 }
 
 static p2p_status
-send_down(void *instance, p2p_context *m)
+send_down(void *instance, p2p_method_context *m)
 {
     liec *self = instance;
 
     if (m->root)
         p2p_vec_axpy(self->base.out, 1, p2p_view_of(self->e));
-    p2p_use_other(m, self->base.down, (size_t)averages(self, m));
-    P2P_TRY(p2p_send(m, self->base.down, p2p_view_of(self->base.out)));
+    p2p_collective_use_compressor(m, self->base.down, (size_t)averages(self, m));
+    P2P_TRY(p2p_collective_send(m, self->base.down, p2p_view_of(self->base.out)));
     if (!averages(self, m))
         return P2P_OK;
-    return p2p_send(m, self->mean, p2p_view_of(self->r));
+    return p2p_collective_send(m, self->mean, p2p_view_of(self->r));
 }
 
 static p2p_status
-receive_down(void *instance, p2p_context *m)
+receive_down(void *instance, p2p_method_context *m)
 {
     liec *self = instance;
     const p2p_vec v = m->g;
 
-    P2P_TRY(p2p_receive(m, self->base.down, v));
+    P2P_TRY(p2p_collective_receive(m, self->base.down, v));
     if (averages(self, m))
-        P2P_TRY(p2p_receive(m, self->mean, m->x));
+        P2P_TRY(p2p_collective_receive(m, self->mean, m->x));
     if (m->root)
         p2p_vec_sub(self->e, p2p_view_of(self->base.out), p2p_view_of(v));
     if (!averages(self, m))
@@ -89,22 +89,22 @@ receive_down(void *instance, p2p_context *m)
 /* ---- start */
 
 static p2p_status
-open_links(void *instance, p2p_context *m)
+open_links(void *instance, p2p_method_context *m)
 {
     liec *self = instance;
     static const char *const exact[] = { "identity", NULL };
-    const unsigned flags = self->base.layers ? P2P_BY_LAYERS : 0;
-    const p2p_collective_config up = { .route = P2P_GATHER, .others = exact, .flags = flags };
+    const unsigned flags = self->base.layers ? P2P_COLLECTIVE_BY_LAYERS : 0;
+    const p2p_collective_config up = { .route = P2P_ROUTE_GATHER, .others = exact, .flags = flags };
     const p2p_collective_config down = {
-        .route = P2P_BROADCAST, .compressor = p2pi_down_spec(&self->base, m), .others = exact, .flags = flags
+        .route = P2P_ROUTE_BROADCAST, .compressor = p2pi_down_spec(&self->base, m), .others = exact, .flags = flags
     };
 
-    P2P_TRY(p2p_open(m, &self->base.up, &up));
-    P2P_TRY(p2pi_open_plain(m, &self->models, P2P_GATHER, 0));
-    P2P_TRY(p2p_open(m, &self->base.down, &down));
-    P2P_TRY(p2pi_open_plain(m, &self->mean, P2P_BROADCAST, 0));
-    P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->r));
-    return p2p_vector(m, "e", P2P_COMMON, 0, &self->e);
+    P2P_TRY(p2p_collective_open(m, &self->base.up, &up));
+    P2P_TRY(p2pi_open_plain(m, &self->models, P2P_ROUTE_GATHER, 0));
+    P2P_TRY(p2p_collective_open(m, &self->base.down, &down));
+    P2P_TRY(p2pi_open_plain(m, &self->mean, P2P_ROUTE_BROADCAST, 0));
+    P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 0, &self->r));
+    return p2p_state_vector(m, "e", P2P_STATE_REPLICATED, 0, &self->e);
 }
 
 /* ---- the tables */
@@ -123,4 +123,4 @@ static const p2p_option liec_options[] = {
 
 P2PI_ROW(liec_sgd, liec, "liec-sgd", "LIEC-SGD: workers apply their compression errors locally; inexact",
          "arXiv:2402.11857", liec_options, 0, "topk:k=1%", .up = &uplink, .down = &downlink,
-         P2PI_NEEDS(P2P_CONTRACTIVE, "contractive"), .delta_over = 4);
+         P2PI_NEEDS(P2P_COMPRESSOR_CONTRACTIVE, "contractive"), .delta_over = 4);

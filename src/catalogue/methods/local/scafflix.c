@@ -41,7 +41,7 @@ typedef struct {
  * can take the personalised objective below its true minimum.
  */
 static void
-personalise(const scafflix *self, const p2p_context *m, p2p_vec z)
+personalise(const scafflix *self, const p2p_method_context *m, p2p_vec z)
 {
     p2p_vec_combine(z, self->alpha, p2p_view_of(m->x), 1 - self->alpha, p2p_view_of(self->optimum));
 }
@@ -53,12 +53,12 @@ personalise(const scafflix *self, const p2p_context *m, p2p_vec z)
 
 /* Returns the point at which the local solver needs its next full gradient, or an empty view if alpha = 1. */
 static p2p_view
-solver_point(void *instance, p2p_context *m)
+solver_point(void *instance, p2p_method_context *m)
 {
     scafflix *self = instance;
 
     if (self->alpha == 1)
-        return p2p_nothing;
+        return P2P_NO_VECTOR;
     if (self->solver.steps++ == 0) {
         self->solver.t = 1;
         p2p_vec_copy(self->optimum, p2p_view_of(m->x));
@@ -73,7 +73,7 @@ solver_point(void *instance, p2p_context *m)
  * gradient.
  */
 static void
-accelerated_step(scafflix *self, const p2p_context *m)
+accelerated_step(scafflix *self, const p2p_method_context *m)
 {
     const double t = (1 + sqrt(1 + 4 * self->solver.t * self->solver.t)) / 2;
 
@@ -90,7 +90,7 @@ accelerated_step(scafflix *self, const p2p_context *m)
 }
 
 static void
-solver_step(void *instance, p2p_context *m)
+solver_step(void *instance, p2p_method_context *m)
 {
     scafflix *self = instance;
 
@@ -117,13 +117,13 @@ check_optimum(const scafflix *self)
 /* ---- a round */
 
 static bool
-averages(const scafflix *self, const p2p_context *m)
+averages(const scafflix *self, const p2p_method_context *m)
 {
     return p2pi_first_uniform(m, 0, m->round, P2P_STREAM_SHARED) < self->p;
 }
 
 static p2p_view
-personal_model(void *instance, p2p_context *m)
+personal_model(void *instance, p2p_method_context *m)
 {
     scafflix *self = instance;
 
@@ -133,7 +133,7 @@ personal_model(void *instance, p2p_context *m)
 
 /* Takes the local step y = x - (s / a_i) (g - h). An averaging round sends w y - (a_i / p) h and w = a_i^2 / s. */
 static p2p_status
-scafflix_send(void *instance, p2p_context *m)
+scafflix_send(void *instance, p2p_method_context *m)
 {
     scafflix *self = instance;
     const double a = m->step / self->alpha, weight = self->alpha * self->alpha / m->step;
@@ -146,21 +146,21 @@ scafflix_send(void *instance, p2p_context *m)
     }
     p2p_vec_combine(m->g, weight, p2p_view_of(self->y), -self->alpha / self->p, p2p_view_of(self->h));
     p2p_vec_set(self->weight, 0, weight);
-    P2P_TRY(p2p_send(m, self->models, p2p_view_of(m->g)));
-    return p2p_send(m, self->weights, p2p_view_of(self->weight));
+    P2P_TRY(p2p_collective_send(m, self->models, p2p_view_of(m->g)));
+    return p2p_collective_send(m, self->weights, p2p_view_of(self->weight));
 }
 
 /* x = the weighted mean; h <- h + (p a_i / s) (x - y). */
 static p2p_status
-scafflix_receive(void *instance, p2p_context *m)
+scafflix_receive(void *instance, p2p_method_context *m)
 {
     scafflix *self = instance;
     const double a = self->p * self->alpha / m->step;
 
     if (!averages(self, m))
         return P2P_OK;
-    P2P_TRY(p2p_receive(m, self->weights, self->weight));
-    P2P_TRY(p2p_receive(m, self->models, m->x));
+    P2P_TRY(p2p_collective_receive(m, self->weights, self->weight));
+    P2P_TRY(p2p_collective_receive(m, self->models, m->x));
     p2p_vec_scale(m->x, 1 / p2p_vec_get(p2p_view_of(self->weight), 0));
     p2p_vec_combine3(self->h, 1, p2p_view_of(self->h), a, p2p_view_of(m->x), -a, p2p_view_of(self->y));
     personalise(self, m, m->personal);
@@ -171,7 +171,7 @@ scafflix_receive(void *instance, p2p_context *m)
 
 /* The step size of the rounds may exceed 2 / L_i, so the solver takes it only if L_i is unknown. */
 static p2p_status
-choose_steps(scafflix *self, p2p_context *m)
+choose_steps(scafflix *self, p2p_method_context *m)
 {
     double smoothness, convexity;
 
@@ -190,7 +190,7 @@ static bool
 read_fraction(const char *text, size_t len, double *out)
 {
     static const p2p_option options[] = { { "a", P2P_OPT_REAL, "1", "(0", "1", "", 0 }, P2PI_END };
-    static const p2p_entry entry = {
+    static const p2p_component_info entry = {
         .name = "alpha", .help = "", .source = "", .options = options, .param_size = sizeof(double)
     };
     char pair[P2P_TEXT_MAX + 2];
@@ -200,7 +200,7 @@ read_fraction(const char *text, size_t len, double *out)
 }
 
 static p2p_status
-read_alpha(scafflix *self, const p2p_context *m)
+read_alpha(scafflix *self, const p2p_method_context *m)
 {
     size_t count = 0, len;
     double value;
@@ -222,7 +222,7 @@ read_alpha(scafflix *self, const p2p_context *m)
 }
 
 static p2p_status
-scafflix_start(void *instance, p2p_context *m)
+scafflix_start(void *instance, p2p_method_context *m)
 {
     scafflix *self = instance;
 
@@ -231,12 +231,12 @@ scafflix_start(void *instance, p2p_context *m)
     if (self->alpha < 1)
         P2P_TRY(p2pi_need_gradients(m));
     P2P_TRY(choose_steps(self, m));
-    P2P_TRY(p2p_vector(m, "h", P2P_OWN, 0, &self->h));
-    P2P_TRY(p2p_vector(m, "own", P2P_OWN, 0, &self->optimum));
-    P2P_TRY(p2p_vector(m, "personal", P2P_OWN, 0, &m->personal));
-    P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->y));
-    P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->next));
-    P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, 1, &self->weight));
+    P2P_TRY(p2p_state_vector(m, "h", P2P_STATE_LOCAL, 0, &self->h));
+    P2P_TRY(p2p_state_vector(m, "own", P2P_STATE_LOCAL, 0, &self->optimum));
+    P2P_TRY(p2p_state_vector(m, "personal", P2P_STATE_LOCAL, 0, &m->personal));
+    P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 0, &self->y));
+    P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 0, &self->next));
+    P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 1, &self->weight));
     P2P_TRY(p2pi_open_sum(m, &self->models, "identity", m->x.dim, 0));
     return p2pi_open_sum(m, &self->weights, "identity", 1, 1);
 }

@@ -23,7 +23,7 @@ typedef struct {
 /* ---- a round */
 
 static bool
-averages(const scaffnew *self, const p2p_context *m)
+averages(const scaffnew *self, const p2p_method_context *m)
 {
     p2p_random r = p2p_random_open(m->setting->seed, P2P_NODE_SHARED, m->round, P2P_STREAM_SHARED);
     uint32_t word;
@@ -33,7 +33,7 @@ averages(const scaffnew *self, const p2p_context *m)
 }
 
 static p2p_status
-scaffnew_send(void *instance, p2p_context *m)
+scaffnew_send(void *instance, p2p_method_context *m)
 {
     scaffnew *self = instance;
 
@@ -41,11 +41,11 @@ scaffnew_send(void *instance, p2p_context *m)
     if (!averages(self, m))
         return P2P_OK;
     p2p_vec_combine(m->g, 1, p2p_view_of(self->y), -m->step / self->p, p2p_view_of(self->h));
-    return p2p_send(m, self->mean, p2p_view_of(m->g));
+    return p2p_collective_send(m, self->mean, p2p_view_of(m->g));
 }
 
 static p2p_status
-scaffnew_receive(void *instance, p2p_context *m)
+scaffnew_receive(void *instance, p2p_method_context *m)
 {
     scaffnew *self = instance;
     const double a = self->p / m->step;
@@ -53,7 +53,7 @@ scaffnew_receive(void *instance, p2p_context *m)
     if (!averages(self, m)) {
         p2p_vec_copy(m->x, p2p_view_of(self->y));
     } else {
-        P2P_TRY(p2p_receive(m, self->mean, m->x));
+        P2P_TRY(p2p_collective_receive(m, self->mean, m->x));
         p2p_vec_combine3(self->h, 1, p2p_view_of(self->h), a, p2p_view_of(m->x), -a, p2p_view_of(self->y));
     }
     return P2P_OK;
@@ -62,16 +62,16 @@ scaffnew_receive(void *instance, p2p_context *m)
 /* ---- start */
 
 static p2p_status
-scaffnew_start(void *instance, p2p_context *m)
+scaffnew_start(void *instance, p2p_method_context *m)
 {
     scaffnew *self = instance;
 
     m->separable = P2P_SEPARABLE_BY_ENTRIES;
     p2pi_if_auto(&self->p, p2pi_averaging_probability(m->setting));
-    P2P_TRY(p2p_auto_step(m, 1, 2));
-    P2P_TRY(p2pi_open_plain(m, &self->mean, P2P_ALL_REDUCE, 0));
-    P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->y));
-    return p2p_vector(m, "h", P2P_OWN, 0, &self->h);
+    P2P_TRY(p2p_method_auto_step(m, 1, 2));
+    P2P_TRY(p2pi_open_plain(m, &self->mean, P2P_ROUTE_ALL_REDUCE, 0));
+    P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 0, &self->y));
+    return p2p_state_vector(m, "h", P2P_STATE_LOCAL, 0, &self->h);
 }
 
 /* ---- the tables */

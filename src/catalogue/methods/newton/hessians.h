@@ -27,27 +27,27 @@ typedef struct {
 } p2pi_newton;
 
 /** numbers: entries of `l`. P2P_ENOTSUP: the problem has no Hessian, or is too large. */
-p2p_status p2pi_hessians_start(p2pi_newton *self, p2p_context *m, size_t numbers);
+p2p_status p2pi_hessians_start(p2pi_newton *self, p2p_method_context *m, size_t numbers);
 /** Compute X_i at the model, send the message of the map, and update H_i. *distance is l_i. */
-p2p_status p2pi_hessians_send(p2pi_newton *self, p2p_context *m, double *distance);
+p2p_status p2pi_hessians_send(p2pi_newton *self, p2p_method_context *m, double *distance);
 /** As p2pi_hessians_send, and then send l_i. Option 1 sends no l_i, and computes no X_i if a coin makes it silent. */
-p2p_status p2pi_hessians_send_with_distance(p2pi_newton *self, p2p_context *m);
+p2p_status p2pi_hessians_send_with_distance(p2pi_newton *self, p2p_method_context *m);
 /**
  * At the root: update the running mean of the references of c by the messages. If a node has failed or rejoined, the
  * mean differs from the references by more than rounding errors, and is computed again.
  */
-p2p_status p2pi_hessians_track(const p2pi_newton *self, p2p_context *m, p2p_collective *c, p2p_vec mean,
+p2p_status p2pi_hessians_track(const p2pi_newton *self, p2p_method_context *m, p2p_collective *c, p2p_vec mean,
                                p2p_vec scratch);
 /** At the root: update H from the messages. */
-p2p_status p2pi_hessians_follow(p2pi_newton *self, p2p_context *m);
+p2p_status p2pi_hessians_follow(p2pi_newton *self, p2p_method_context *m);
 /** At the root: base.out = (H + shift I)^-1 base.out, or [H]^-1 base.out if clips. */
-p2p_status p2pi_hessians_solve(p2pi_newton *self, const p2p_context *m, bool clips, double shift);
+p2p_status p2pi_hessians_solve(p2pi_newton *self, const p2p_method_context *m, bool clips, double shift);
 /** As p2pi_hessians_solve, with the mean of the received l_i as shift. */
-p2p_status p2pi_hessians_direction(p2pi_newton *self, p2p_context *m, bool clips);
+p2p_status p2pi_hessians_direction(p2pi_newton *self, p2p_method_context *m, bool clips);
 
 /** Returns true if the Hessians of this round are sent uncompressed. */
 static inline bool
-p2pi_hessians_are_dense(const p2pi_newton *self, const p2p_context *m)
+p2pi_hessians_are_dense(const p2pi_newton *self, const p2p_method_context *m)
 {
     return m->round == 0 && !self->from_zero;
 }

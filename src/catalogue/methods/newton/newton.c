@@ -33,7 +33,7 @@ typedef struct {
 /* ---- a round */
 
 static p2p_status
-up_send(void *instance, p2p_context *m)
+up_send(void *instance, p2p_method_context *m)
 {
     P2P_TRY(p2pi_send_up(instance, m));
     return p2pi_hessians_send_with_distance(instance, m);
@@ -53,7 +53,7 @@ choose_option(newton *self)
 }
 
 static p2p_status
-up_receive(void *instance, p2p_context *m)
+up_receive(void *instance, p2p_method_context *m)
 {
     newton *self = instance;
     const bool after = self->n.base.row.variant == P2PI_NEWTON_FEDNL && !p2pi_hessians_are_dense(&self->n, m);
@@ -70,13 +70,13 @@ up_receive(void *instance, p2p_context *m)
 /* ---- start */
 
 static p2p_status
-up_start(void *instance, p2p_context *m)
+up_start(void *instance, p2p_method_context *m)
 {
     newton *self = instance;
 
     P2P_TRY(p2pi_hessians_start(&self->n, m, 1));
     self->norm = DBL_MAX;
-    return p2p_number(m, "norm", P2P_COMMON, &self->norm);
+    return p2p_state_scalar(m, "norm", P2P_STATE_REPLICATED, &self->norm);
 }
 
 /* ---- the tables */
@@ -96,16 +96,16 @@ static const p2p_option lazy_options[] = { P2PI_NEWTON_OPTIONS("auto"), INIT, ZE
 static const p2p_option bernoulli_options[] = { P2PI_NEWTON_OPTIONS("auto"), INIT, P, P2PI_END };
 
 #define ROW(id, name, help, paper, options, compressor, traits, words, map)                                          \
-    P2PI_ROW(id, newton, name, help, paper, options, P2P_METHOD_EXACT | P2P_METHOD_SKETCHES, compressor,             \
+    P2PI_ROW(id, newton, name, help, paper, options, P2P_METHOD_EXACT | P2P_METHOD_SECOND_ORDER, compressor,         \
              .up = &uplink, .down = &p2pi_down_model, P2PI_NEEDS(traits, words), .variant = map)
 
 ROW(fednl, "fednl", "FedNL: Newton's method with compressed Hessian differences", "arXiv:2106.02969", fednl_options,
-    NULL, P2P_UNBIASED | P2P_CONTRACTIVE, "unbiased or contractive", P2PI_NEWTON_FEDNL);
+    NULL, P2P_COMPRESSOR_UNBIASED | P2P_COMPRESSOR_CONTRACTIVE, "unbiased or contractive", P2PI_NEWTON_FEDNL);
 ROW(newton_3pc, "newton-3pc", "fednl with the Hessians of the current round", "arXiv:2206.03588", newton_options,
-    "topk:k=1%", P2P_CONTRACTIVE, "contractive", P2PI_NEWTON_EF21);
+    "topk:k=1%", P2P_COMPRESSOR_CONTRACTIVE, "contractive", P2PI_NEWTON_EF21);
 ROW(newton_clag, "newton-clag", "newton-3pc that skips sending a Hessian while the stored one is still accurate",
-    "arXiv:2206.03588", lazy_options, "topk:k=1%", P2P_CONTRACTIVE, "contractive", P2PI_NEWTON_LAZY);
+    "arXiv:2206.03588", lazy_options, "topk:k=1%", P2P_COMPRESSOR_CONTRACTIVE, "contractive", P2PI_NEWTON_LAZY);
 ROW(newton_bag, "newton-bag", "Newton's method that sends uncompressed Hessians in random rounds", "arXiv:2206.03588",
     bernoulli_options, "identity", 0, "", P2PI_NEWTON_COIN);
 ROW(newton_cbag, "newton-cbag", "newton-3pc that sends Hessians in random rounds", "arXiv:2206.03588",
-    bernoulli_options, "topk:k=1%", P2P_CONTRACTIVE, "contractive", P2PI_NEWTON_COIN_COMPRESSED);
+    bernoulli_options, "topk:k=1%", P2P_COMPRESSOR_CONTRACTIVE, "contractive", P2PI_NEWTON_COIN_COMPRESSED);

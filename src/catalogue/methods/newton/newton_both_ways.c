@@ -19,19 +19,19 @@ typedef struct {
 /* ---- a round */
 
 static bool
-has_gradient(const both_ways *self, const p2p_context *m)
+has_gradient(const both_ways *self, const p2p_method_context *m)
 {
-    return m->round == 0 || p2p_coin(m, P2P_NODE_SHARED, 0, self->n.p);
+    return m->round == 0 || p2p_method_bernoulli(m, P2P_NODE_SHARED, 0, self->n.p);
 }
 
 static p2p_view
-point(void *instance, p2p_context *m)
+point(void *instance, p2p_method_context *m)
 {
-    return has_gradient(instance, m) ? p2pi_model(instance, m) : p2p_nothing;
+    return has_gradient(instance, m) ? p2pi_model(instance, m) : P2P_NO_VECTOR;
 }
 
 static p2p_status
-up_send(void *instance, p2p_context *m)
+up_send(void *instance, p2p_method_context *m)
 {
     both_ways *self = instance;
 
@@ -44,7 +44,7 @@ up_send(void *instance, p2p_context *m)
 
 /* The root takes the Newton step from z, and leaves x - w in `out` for the downlink. */
 static p2p_status
-up_receive(void *instance, p2p_context *m)
+up_receive(void *instance, p2p_method_context *m)
 {
     both_ways *self = instance;
     const p2p_vec out = self->n.base.out;
@@ -52,7 +52,7 @@ up_receive(void *instance, p2p_context *m)
     if (!m->root)
         return P2P_OK;
     if (has_gradient(self, m))
-        P2P_TRY(p2p_receive(m, self->n.base.up, self->g));
+        P2P_TRY(p2p_collective_receive(m, self->n.base.up, self->g));
     p2p_vec_copy(out, p2p_view_of(self->g));
     P2P_TRY(p2pi_hessians_follow(&self->n, m));
     P2P_TRY(p2pi_hessians_direction(&self->n, m, self->n.option == 1));
@@ -62,7 +62,7 @@ up_receive(void *instance, p2p_context *m)
 }
 
 static p2p_status
-update_w(void *instance, p2p_context *m)
+update_w(void *instance, p2p_method_context *m)
 {
     const p2pi_compose *self = instance;
 
@@ -79,7 +79,7 @@ update_w(void *instance, p2p_context *m)
  * gradient stays at the old point z, and the step could overshoot.
  */
 static double
-choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
+choose(void *instance, const p2p_run_info *at, const p2p_compressor_constants *c)
 {
     both_ways *self = instance;
 
@@ -91,14 +91,14 @@ choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
 /* ---- start */
 
 static p2p_status
-start(void *instance, p2p_context *m)
+start(void *instance, p2p_method_context *m)
 {
     both_ways *self = instance;
 
     P2P_TRY(p2pi_hessians_start(&self->n, m, 1));
-    P2P_TRY(p2p_vector(m, "g", P2P_COMMON, 0, &self->g));
-    P2P_TRY(p2pi_copy_of_x(m, "w", P2P_COMMON, &self->n.base.w));
-    P2P_TRY(p2p_vector(m, "z", P2P_COMMON, 0, &self->z));
+    P2P_TRY(p2p_state_vector(m, "g", P2P_STATE_REPLICATED, 0, &self->g));
+    P2P_TRY(p2pi_copy_of_x(m, "w", P2P_STATE_REPLICATED, &self->n.base.w));
+    P2P_TRY(p2p_state_vector(m, "z", P2P_STATE_REPLICATED, 0, &self->z));
     return p2pi_open_down(&self->n.base, m, (p2p_collective_config){ 0 });
 }
 
@@ -116,5 +116,5 @@ static const p2p_option options[] = {
 };
 
 P2PI_ROW(newton_3pc_bc, both_ways, "newton-3pc-bc", "newton-3pc with compression in both directions",
-         "arXiv:2206.03588", options, P2P_METHOD_EXACT | P2P_METHOD_SKETCHES, "topk:k=1%", .source = &source,
-         .up = &uplink, .down = &downlink, P2PI_NEEDS(P2P_CONTRACTIVE, "contractive"), .choose = choose);
+         "arXiv:2206.03588", options, P2P_METHOD_EXACT | P2P_METHOD_SECOND_ORDER, "topk:k=1%", .source = &source,
+         .up = &uplink, .down = &downlink, P2PI_NEEDS(P2P_COMPRESSOR_CONTRACTIVE, "contractive"), .choose = choose);

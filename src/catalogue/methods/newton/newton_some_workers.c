@@ -11,6 +11,8 @@
  */
 #include "catalogue/methods/newton/hessians.h"
 
+#include <p2popt/unstable/method_details.h>
+
 typedef struct {
     p2pi_newton n;
     p2p_vec mean; /* (v, l) */
@@ -19,17 +21,17 @@ typedef struct {
 /* ---- a round */
 
 static p2p_view
-point(void *instance, p2p_context *m)
+point(void *instance, p2p_method_context *m)
 {
     p2pi_newton *self = instance;
 
-    self->base.absent = m->round > 0 && !p2p_sample(m, (size_t)self->part, m->round);
-    return self->base.absent ? p2p_nothing : p2p_view_of(m->x);
+    self->base.absent = m->round > 0 && !p2p_method_sample_participants(m, (size_t)self->part, m->round);
+    return self->base.absent ? P2P_NO_VECTOR : p2p_view_of(m->x);
 }
 
 /* Set `l` to the new (v_i, l_i). */
 static void
-right_side(p2pi_newton *self, const p2p_context *m, double distance)
+right_side(p2pi_newton *self, const p2p_method_context *m, double distance)
 {
     const size_t d = m->setting->dim;
     const p2p_view x = p2p_view_of(m->x);
@@ -46,23 +48,23 @@ right_side(p2pi_newton *self, const p2p_context *m, double distance)
 }
 
 static p2p_status
-up_send(void *instance, p2p_context *m)
+up_send(void *instance, p2p_method_context *m)
 {
     some_workers *self = instance;
     double distance;
 
     if (self->n.base.absent) {
-        P2P_TRY(p2p_send(m, self->n.change, p2p_nothing));
-        return p2p_send(m, self->n.numbers, p2p_nothing);
+        P2P_TRY(p2p_collective_send(m, self->n.change, P2P_NO_VECTOR));
+        return p2p_collective_send(m, self->n.numbers, P2P_NO_VECTOR);
     }
     P2P_TRY(p2pi_hessians_send(&self->n, m, &distance));
     right_side(&self->n, m, distance);
-    return p2p_send(m, self->n.numbers, p2p_view_of(self->n.l));
+    return p2p_collective_send(m, self->n.numbers, p2p_view_of(self->n.l));
 }
 
 /* The root computes x_new = (H + l I)^-1 v, and leaves the direction x - x_new in `out`. */
 static p2p_status
-up_receive(void *instance, p2p_context *m)
+up_receive(void *instance, p2p_method_context *m)
 {
     some_workers *self = instance;
     const p2p_vec out = self->n.base.out;
@@ -80,7 +82,7 @@ up_receive(void *instance, p2p_context *m)
 /* ---- start */
 
 static p2p_status
-up_start(void *instance, p2p_context *m)
+up_start(void *instance, p2p_method_context *m)
 {
     some_workers *self = instance;
     const size_t count = m->setting->dim + 1;
@@ -92,7 +94,7 @@ up_start(void *instance, p2p_context *m)
     if (p2p_problem_flags(m->problem) & P2P_PROBLEM_NONCONVEX)
         return p2p_fail(P2P_ENOTSUP, "method \"%s\" needs positive definite Hessians: problem \"%s\" is not convex",
                         m->setting->method, p2p_problem_spec(m->problem));
-    return p2p_vector(m, "z", P2P_COMMON, count, &self->mean);
+    return p2p_state_vector(m, "z", P2P_STATE_REPLICATED, count, &self->mean);
 }
 
 /* ---- the tables */
@@ -105,5 +107,5 @@ static const p2p_option options[] = {
 };
 
 P2PI_ROW(newton_3pc_pp, some_workers, "newton-3pc-pp", "newton-3pc with partial participation", "arXiv:2206.03588",
-         options, P2P_METHOD_EXACT | P2P_METHOD_SKETCHES, "topk:k=1%", .source = &source, .up = &uplink,
-         .down = &p2pi_down_model, P2PI_NEEDS(P2P_CONTRACTIVE, "contractive"));
+         options, P2P_METHOD_EXACT | P2P_METHOD_SECOND_ORDER, "topk:k=1%", .source = &source, .up = &uplink,
+         .down = &p2pi_down_model, P2PI_NEEDS(P2P_COMPRESSOR_CONTRACTIVE, "contractive"));

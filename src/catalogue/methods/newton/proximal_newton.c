@@ -48,7 +48,7 @@ typedef struct {
 
 /* Without a smoothness matrix, the Hessian is used instead. A user-defined problem may provide neither. */
 static p2p_status
-find_diagonal(proximal_newton *self, p2p_context *m)
+find_diagonal(proximal_newton *self, p2p_method_context *m)
 {
     double *matrix = self->matrix.data;
     p2p_status st;
@@ -57,7 +57,7 @@ find_diagonal(proximal_newton *self, p2p_context *m)
     st = p2p_problem_smoothness_matrix(m->problem, matrix);
     if (st != P2P_OK && st != P2P_ENOTSUP)
         return st;
-    if ((self->diagonal = p2p_alloc(m, self->dim * sizeof *self->diagonal)) == NULL)
+    if ((self->diagonal = p2p_method_alloc(m, self->dim * sizeof *self->diagonal)) == NULL)
         return P2P_ENOMEM;
     for (size_t i = 0; i < self->dim; i++)
         self->diagonal[i] = fabs(matrix[i * self->dim + i]);
@@ -66,7 +66,7 @@ find_diagonal(proximal_newton *self, p2p_context *m)
 
 /* unit_i = 1 / sqrt(D_i), or 1 if D_i vanishes or the proximal operator is not separable. */
 static void
-find_units(proximal_newton *self, const p2p_context *m)
+find_units(proximal_newton *self, const p2p_method_context *m)
 {
     const bool is_separable = p2pi_entry_prox_is_separable(m->problem);
     const double *D = (const double *)self->message.data + 1 + self->dim + self->packed;
@@ -102,7 +102,7 @@ gradient_norm(const proximal_newton *self)
 
 /* out = argmin_z slope'(z - from) + curvature (z - from)'D(z - from) / 2 + psi(z). `slope` may be `out`. */
 static p2p_status
-proximal_step(proximal_newton *self, p2p_context *m, const double *from, const double *slope, double curvature,
+proximal_step(proximal_newton *self, p2p_method_context *m, const double *from, const double *slope, double curvature,
               p2p_vec out)
 {
     const double *unit = self->unit.data;
@@ -172,7 +172,7 @@ extrapolate(proximal_newton *self, double *age)
  * Returns false if rounding has made the matrix indefinite.
  */
 static bool
-solve_exactly(proximal_newton *self, const p2p_context *m)
+solve_exactly(proximal_newton *self, const p2p_method_context *m)
 {
     const size_t d = self->dim;
     const double *unit = self->unit.data;
@@ -193,7 +193,7 @@ solve_exactly(proximal_newton *self, const p2p_context *m)
  * an iteration limit that decreases with the cost d^2 of an iteration.
  */
 static p2p_status
-find_trial_point(proximal_newton *self, p2p_context *m, double smoothness)
+find_trial_point(proximal_newton *self, p2p_method_context *m, double smoothness)
 {
     const double limit = fmin(fmax(inner_products / (double)(self->dim * self->dim), INNER_MIN), INNER_MAX);
     double age = 0;
@@ -216,7 +216,7 @@ find_trial_point(proximal_newton *self, p2p_context *m, double smoothness)
  * the midpoint times the step.
  */
 static p2p_status
-predict(proximal_newton *self, p2p_context *m)
+predict(proximal_newton *self, p2p_method_context *m)
 {
     double before, after;
 
@@ -234,7 +234,7 @@ predict(proximal_newton *self, p2p_context *m)
  * is computed from terms of size x'Hx, whose rounding errors remain.
  */
 static bool
-is_at_rounding(const proximal_newton *self, const p2p_context *m)
+is_at_rounding(const proximal_newton *self, const p2p_method_context *m)
 {
     const double *x = m->x.data, *H = self->H.data;
     double terms = 0;
@@ -259,7 +259,7 @@ value_limit(const proximal_newton *self)
  * diverges is reported as value_limit() instead of ending the run.
  */
 static p2p_status
-write_terms(proximal_newton *self, p2p_context *m, p2p_view y)
+write_terms(proximal_newton *self, p2p_method_context *m, p2p_view y)
 {
     double *out = self->message.data, *upper = out + 1 + self->dim;
     const double *H = self->matrix.data;
@@ -279,7 +279,7 @@ write_terms(proximal_newton *self, p2p_context *m, p2p_view y)
 }
 
 static p2p_status
-send(void *instance, p2p_context *m)
+send(void *instance, p2p_method_context *m)
 {
     proximal_newton *self = instance;
     const p2p_view y = p2p_view_of(self->damping > 0 ? self->y : m->x);
@@ -288,12 +288,12 @@ send(void *instance, p2p_context *m)
     p2p_vec_zero(self->message);
     P2P_TRY(write_terms(self, m, y));
     memcpy(diagonal, self->diagonal, self->dim * sizeof *diagonal);
-    return p2p_send(m, self->sum, p2p_view_of(self->message));
+    return p2p_collective_send(m, self->sum, p2p_view_of(self->message));
 }
 
 /* x <- y, with the gradient and the Hessian at y unpacked from the message. */
 static void
-accept_trial_point(proximal_newton *self, p2p_context *m, double value)
+accept_trial_point(proximal_newton *self, p2p_method_context *m, double value)
 {
     const double *mean = self->message.data, *upper = mean + 1 + self->dim;
     double *H = self->H.data;
@@ -308,7 +308,7 @@ accept_trial_point(proximal_newton *self, p2p_context *m, double value)
 
 /* Sets *ratio to the actual decrease of F divided by the predicted one, and accepts y if it is positive. */
 static p2p_status
-evaluate_trial_point(proximal_newton *self, p2p_context *m, double *ratio)
+evaluate_trial_point(proximal_newton *self, p2p_method_context *m, double *ratio)
 {
     double value = 0;
 
@@ -342,12 +342,12 @@ adapt_damping(proximal_newton *self, double ratio, double largest)
 }
 
 static p2p_status
-receive(void *instance, p2p_context *m)
+receive(void *instance, p2p_method_context *m)
 {
     proximal_newton *self = instance;
     double ratio, largest = 0;
 
-    P2P_TRY(p2p_receive(m, self->sum, self->message));
+    P2P_TRY(p2p_collective_receive(m, self->sum, self->message));
     P2P_TRY(evaluate_trial_point(self, m, &ratio));
     find_units(self, m);
     P2P_TRY(find_largest_eigenvalue(self, &largest));
@@ -359,30 +359,32 @@ receive(void *instance, p2p_context *m)
 /* ---- start */
 
 static p2p_status
-make_state(proximal_newton *self, p2p_context *m)
+make_state(proximal_newton *self, p2p_method_context *m)
 {
     const size_t d = self->dim;
 
-    P2P_TRY(p2p_vector(m, "g", P2P_COMMON, d, &self->g));
-    P2P_TRY(p2p_vector(m, "H", P2P_COMMON, d * d, &self->H));
-    P2P_TRY(p2p_vector(m, "y", P2P_COMMON, d, &self->y));
-    P2P_TRY(p2p_number(m, "value", P2P_COMMON, &self->value));
-    P2P_TRY(p2p_number(m, "damping", P2P_COMMON, &self->damping));
-    P2P_TRY(p2p_number(m, "predicted", P2P_COMMON, &self->predicted));
-    P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, d, &self->unit));
-    P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, d, &self->steps));
-    P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, d * d, &self->matrix));
-    P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, 3 * d, &self->work));
-    P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, d, &self->z));
-    return p2p_vector(m, NULL, P2P_SCRATCH, d, &self->next);
+    P2P_TRY(p2p_state_vector(m, "g", P2P_STATE_REPLICATED, d, &self->g));
+    P2P_TRY(p2p_state_vector(m, "H", P2P_STATE_REPLICATED, d * d, &self->H));
+    P2P_TRY(p2p_state_vector(m, "y", P2P_STATE_REPLICATED, d, &self->y));
+    P2P_TRY(p2p_state_scalar(m, "value", P2P_STATE_REPLICATED, &self->value));
+    P2P_TRY(p2p_state_scalar(m, "damping", P2P_STATE_REPLICATED, &self->damping));
+    P2P_TRY(p2p_state_scalar(m, "predicted", P2P_STATE_REPLICATED, &self->predicted));
+    P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, d, &self->unit));
+    P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, d, &self->steps));
+    P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, d * d, &self->matrix));
+    P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 3 * d, &self->work));
+    P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, d, &self->z));
+    return p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, d, &self->next);
 }
 
 /* A message holds the function value, the gradient, the upper triangle of the Hessian and the diagonal D. */
 static p2p_status
-start(void *instance, p2p_context *m)
+start(void *instance, p2p_method_context *m)
 {
     proximal_newton *self = instance;
-    p2p_collective_config config = { .route = P2P_ALL_REDUCE, .compressor = "identity", .flags = P2P_SUM_ONLY };
+    p2p_collective_config config = { .route = P2P_ROUTE_ALL_REDUCE,
+                                     .compressor = "identity",
+                                     .flags = P2P_COLLECTIVE_SUM_ONLY };
 
     if (m->setting->type != P2P_F64)
         return p2p_fail(P2P_ENOTSUP, "method \"%s\": dtype f32: expected f64 for its Hessians", m->setting->method);
@@ -391,8 +393,8 @@ start(void *instance, p2p_context *m)
     config.dim = 1 + 2 * self->dim + self->packed;
     P2P_TRY(p2pi_check_matrix_size(m, DIM_MAX));
     P2P_TRY(p2pi_need_all_samples(m));
-    P2P_TRY(p2p_open(m, &self->sum, &config));
-    P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, config.dim, &self->message));
+    P2P_TRY(p2p_collective_open(m, &self->sum, &config));
+    P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, config.dim, &self->message));
     P2P_TRY(make_state(self, m));
     return find_diagonal(self, m);
 }
@@ -404,5 +406,5 @@ static const p2p_option options[] = { P2PI_END };
 
 P2PI_METHOD(proximal_newton, proximal_newton, sum, "proximal-newton",
             "damped Newton method on summed Hessians; supports an L1 penalty or a constraint set", "arXiv:1206.1623",
-            options, .traits = P2P_METHOD_EXACT | P2P_METHOD_SKETCHES | P2P_METHOD_PROX, .start = start,
+            options, .traits = P2P_METHOD_EXACT | P2P_METHOD_SECOND_ORDER | P2P_METHOD_PROX, .start = start,
             P2PI_STAGES(stages), .compressor = "identity");

@@ -22,7 +22,7 @@ typedef struct {
 /* ---- a round */
 
 static p2p_view
-noloco_point(void *instance, p2p_context *m)
+noloco_point(void *instance, p2p_method_context *m)
 {
     const noloco *self = instance;
 
@@ -30,7 +30,7 @@ noloco_point(void *instance, p2p_context *m)
 }
 
 static p2p_status
-noloco_send(void *instance, p2p_context *m)
+noloco_send(void *instance, p2p_method_context *m)
 {
     noloco *self = instance;
 
@@ -38,17 +38,18 @@ noloco_send(void *instance, p2p_context *m)
     if (!p2pi_two_levels_is_last(&self->levels, m))
         return P2P_OK;
     p2p_vec_axpy(m->g, -self->gossip / self->options.outer_step, p2p_view_of(m->x));
-    return p2p_send(m, self->mix, p2p_view_of(m->g));
+    return p2p_collective_send(m, self->mix, p2p_view_of(m->g));
 }
 
 static p2p_status
-noloco_receive(void *instance, p2p_context *m)
+noloco_receive(void *instance, p2p_method_context *m)
 {
     noloco *self = instance;
 
     if (!p2pi_two_levels_is_last(&self->levels, m))
         return P2P_OK;
-    P2P_TRY(p2p_receive_into(m, self->mix, self->gossip / self->options.outer_step, p2p_view_of(m->x), 1, m->g));
+    P2P_TRY(p2p_collective_receive_into(m, self->mix, self->gossip / self->options.outer_step, p2p_view_of(m->x), 1,
+                                        m->g));
     p2pi_optimiser_step(&self->levels.outer, m->x, m->g, self->options.outer_step);
     return P2P_OK;
 }
@@ -56,14 +57,14 @@ noloco_receive(void *instance, p2p_context *m)
 /* ---- start */
 
 static p2p_status
-noloco_start(void *instance, p2p_context *m)
+noloco_start(void *instance, p2p_method_context *m)
 {
     noloco *self = instance;
 
     m->separable = P2P_SEPARABLE_BY_ENTRIES;
     P2P_TRY(p2pi_two_levels_start(&self->levels, m, &self->options, NULL));
     p2pi_if_auto(&self->gossip, self->options.outer_step);
-    return p2pi_open_plain(m, &self->mix, P2P_GOSSIP, 0);
+    return p2pi_open_plain(m, &self->mix, P2P_ROUTE_GOSSIP, 0);
 }
 
 /* ---- the tables */

@@ -53,13 +53,13 @@ size_of(const streaming *self, size_t piece, size_t count)
 }
 
 static size_t
-first_piece(const streaming *self, const p2p_context *m)
+first_piece(const streaming *self, const p2p_method_context *m)
 {
     return m->round % (size_t)self->fragments * self->pieces;
 }
 
 static p2p_vec
-fragment_of(const streaming *self, const p2p_context *m, p2p_vec whole)
+fragment_of(const streaming *self, const p2p_method_context *m, p2p_vec whole)
 {
     const size_t first = first_piece(self, m);
 
@@ -68,13 +68,13 @@ fragment_of(const streaming *self, const p2p_context *m, p2p_vec whole)
 
 /* Returns the piece that travels in this pass, counted within its fragment. Negative: none. */
 static int64_t
-piece_of_pass(const streaming *self, const p2p_context *m)
+piece_of_pass(const streaming *self, const p2p_method_context *m)
 {
     return (int64_t)m->pass - (self->options.tau - self->overlap);
 }
 
 static p2p_vec
-piece_of(const streaming *self, const p2p_context *m, p2p_vec fragment, size_t index)
+piece_of(const streaming *self, const p2p_method_context *m, p2p_vec fragment, size_t index)
 {
     const size_t first = first_piece(self, m);
 
@@ -84,7 +84,7 @@ piece_of(const streaming *self, const p2p_context *m, p2p_vec fragment, size_t i
 /* ---- a round */
 
 static p2p_status
-streaming_send(void *instance, p2p_context *m)
+streaming_send(void *instance, p2p_method_context *m)
 {
     const streaming *self = instance;
     const p2p_vec drift = fragment_of(self, m, self->drift), v = p2pi_slice(self->v, 0, drift.dim);
@@ -96,24 +96,24 @@ streaming_send(void *instance, p2p_context *m)
         p2p_vec_copy(v, p2p_view_of(drift));
     if (piece == 0 && self->error.data != NULL)
         p2p_vec_axpy(v, 1, p2p_view_of(fragment_of(self, m, self->error)));
-    return p2p_send(m, self->mean[first_piece(self, m) + (size_t)piece],
-                    p2p_view_of(piece_of(self, m, v, (size_t)piece)));
+    return p2p_collective_send(m, self->mean[first_piece(self, m) + (size_t)piece],
+                               p2p_view_of(piece_of(self, m, v, (size_t)piece)));
 }
 
 static p2p_view
-streaming_point(void *instance, p2p_context *m)
+streaming_point(void *instance, p2p_method_context *m)
 {
     const streaming *self = instance;
 
     if (m->pass == self->levels.tau)
-        return p2p_nothing;
+        return P2P_NO_VECTOR;
     p2pi_two_levels_draw(&self->levels, m);
     p2p_vec_sub(self->levels.y, p2p_view_of(m->x), p2p_view_of(self->drift));
     return p2p_view_of(self->levels.y);
 }
 
 static p2p_status
-receive_piece(const streaming *self, p2p_context *m, size_t piece)
+receive_piece(const streaming *self, p2p_method_context *m, size_t piece)
 {
     p2p_collective *mean = self->mean[first_piece(self, m) + piece];
     const p2p_vec v = piece_of(self, m, self->v, piece);
@@ -121,15 +121,15 @@ receive_piece(const streaming *self, p2p_context *m, size_t piece)
     if (self->error.data != NULL) {
         const p2p_vec error = piece_of(self, m, fragment_of(self, m, self->error), piece);
 
-        P2P_TRY(p2p_sent(m, mean, error));
+        P2P_TRY(p2p_collective_own_message(m, mean, error));
         p2p_vec_axpby(error, 1, p2p_view_of(v), -1);
     }
-    return p2p_receive(m, mean, v);
+    return p2p_collective_receive(m, mean, v);
 }
 
 /* Applies the outer optimiser to this round's fragment, and blends it in: y_p <- mix y_p + (1 - mix) x_p. */
 static void
-outer_step(streaming *self, p2p_context *m)
+outer_step(streaming *self, p2p_method_context *m)
 {
     const p2p_vec x = fragment_of(self, m, m->x), y = fragment_of(self, m, self->levels.y);
     const p2p_layer whole = { .name = "fragment", .rows = x.dim, .cols = 1, .offset = 0, .flags = 0 };
@@ -143,7 +143,7 @@ outer_step(streaming *self, p2p_context *m)
 
 /* y is computed again, because the node may have copied x while it waited for the messages. */
 static void
-inner_step(streaming *self, p2p_context *m)
+inner_step(streaming *self, p2p_method_context *m)
 {
     p2p_vec_sub(self->levels.y, p2p_view_of(m->x), p2p_view_of(self->drift));
     if (m->pass < self->levels.tau)
@@ -151,7 +151,7 @@ inner_step(streaming *self, p2p_context *m)
 }
 
 static p2p_status
-streaming_receive(void *instance, p2p_context *m)
+streaming_receive(void *instance, p2p_method_context *m)
 {
     streaming *self = instance;
     const int64_t piece = piece_of_pass(self, m);
@@ -168,7 +168,7 @@ streaming_receive(void *instance, p2p_context *m)
 /* ---- automatic parameters */
 
 static p2p_status
-choose_pieces(streaming *self, const p2p_setting *at)
+choose_pieces(streaming *self, const p2p_run_info *at)
 {
     const size_t most = at->dim < PIECES_MAX ? at->dim : PIECES_MAX;
 
@@ -191,50 +191,51 @@ choose_pieces(streaming *self, const p2p_setting *at)
 static p2p_collective *
 shared_collective(const streaming *self, const p2p_compressor_constants *c, size_t piece)
 {
-    for (size_t i = 0; i < piece && !(c->traits & P2P_STATEFUL); i++)
+    for (size_t i = 0; i < piece && !(c->traits & P2P_COMPRESSOR_STATEFUL); i++)
         if (size_of(self, i, 1) == size_of(self, piece, 1))
             return self->mean[i];
     return NULL;
 }
 
 static p2p_status
-open_pieces(streaming *self, p2p_context *m)
+open_pieces(streaming *self, p2p_method_context *m)
 {
-    p2p_collective_config config = { .route = P2P_ALL_REDUCE, .stream = 1 };
+    p2p_collective_config config = { .route = P2P_ROUTE_ALL_REDUCE, .stream = 1 };
     const p2p_compressor_constants *c;
     bool biased;
 
     P2P_TRY(p2pi_is_biased(m, NULL, &biased));
     if (biased) {
         P2P_TRY(p2pi_check_feedback(m, m->setting->compressor, false));
-        P2P_TRY(p2p_vector(m, "e", P2P_OWN, 0, &self->error));
+        P2P_TRY(p2p_state_vector(m, "e", P2P_STATE_LOCAL, 0, &self->error));
     }
-    P2P_TRY(p2p_constants(m, NULL, 0, &c, NULL));
-    config.flags = (m->setting->roots == 0 ? P2P_SUMMED | P2P_ONE_MODEL : 0) | (biased ? 0 : P2P_SUM_ONLY);
+    P2P_TRY(p2p_method_compressor_constants(m, NULL, 0, &c, NULL));
+    config.flags = (m->setting->roots == 0 ? P2P_COLLECTIVE_SUMMED | P2P_COLLECTIVE_ONE_MODEL : 0) |
+                   (biased ? 0 : P2P_COLLECTIVE_SUM_ONLY);
     for (size_t i = 0; i < piece_count(self); i++) {
         config.dim = size_of(self, i, 1);
         if ((self->mean[i] = shared_collective(self, c, i)) == NULL)
-            P2P_TRY(p2p_open(m, &self->mean[i], &config));
+            P2P_TRY(p2p_collective_open(m, &self->mean[i], &config));
     }
     return P2P_OK;
 }
 
 /* Without overlap, the fragment travels in one more pass, which has no inner step. */
 static p2p_status
-streaming_start(void *instance, p2p_context *m)
+streaming_start(void *instance, p2p_method_context *m)
 {
     streaming *self = instance;
 
     P2P_TRY(p2pi_two_levels_start(&self->levels, m, &self->options, NULL));
     P2P_TRY(choose_pieces(self, m->setting));
     if (self->levels.y.data == NULL)
-        P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->levels.y));
-    P2P_TRY(p2p_vector(m, "drift", P2P_OWN, 0, &self->drift));
-    P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, m->x.dim / (size_t)self->fragments + 1, &self->v));
+        P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 0, &self->levels.y));
+    P2P_TRY(p2p_state_vector(m, "drift", P2P_STATE_LOCAL, 0, &self->drift));
+    P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, m->x.dim / (size_t)self->fragments + 1, &self->v));
     if (self->levels.outer.work.data != NULL)
         return p2p_fail(P2P_ENOTSUP, "method \"%s\": outer=muon requires whole matrices, but fragments split them",
                         m->setting->method);
-    p2p_repeat(m, self->levels.tau + (self->overlap == 0));
+    p2p_method_set_passes(m, self->levels.tau + (self->overlap == 0));
     return open_pieces(self, m);
 }
 

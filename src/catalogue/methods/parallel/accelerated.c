@@ -32,7 +32,7 @@ typedef struct {
 /* ---- both gradients, and their uplink */
 
 static p2p_view
-point(void *instance, p2p_context *m)
+point(void *instance, p2p_method_context *m)
 {
     const accelerated *self = instance;
 
@@ -40,7 +40,7 @@ point(void *instance, p2p_context *m)
 }
 
 static p2p_status
-keep_first(void *instance, p2p_context *m)
+keep_first(void *instance, p2p_method_context *m)
 {
     const accelerated *self = instance;
 
@@ -50,36 +50,36 @@ keep_first(void *instance, p2p_context *m)
 }
 
 static p2p_status
-both_send(void *instance, p2p_context *m)
+both_send(void *instance, p2p_method_context *m)
 {
     const accelerated *self = instance;
 
-    P2P_TRY(p2p_send(m, self->base.up, p2p_view_of(self->g_at)));
-    return p2p_send(m, self->slow, p2p_view_of(m->g));
+    P2P_TRY(p2p_collective_send(m, self->base.up, p2p_view_of(self->g_at)));
+    return p2p_collective_send(m, self->slow, p2p_view_of(m->g));
 }
 
 static p2p_status
-start_points(accelerated *self, p2p_context *m)
+start_points(accelerated *self, p2p_method_context *m)
 {
     self->base.gradients = 2;
     P2P_TRY(p2pi_need_gradients(m));
-    P2P_TRY(p2pi_copy_of_x(m, "z", P2P_COMMON, &self->z));
-    P2P_TRY(p2p_vector(m, "at", P2P_COMMON, 0, &self->at));
-    P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->g_at));
-    return p2p_number(m, "eta", P2P_COMMON, &self->eta);
+    P2P_TRY(p2pi_copy_of_x(m, "z", P2P_STATE_REPLICATED, &self->z));
+    P2P_TRY(p2p_state_vector(m, "at", P2P_STATE_REPLICATED, 0, &self->at));
+    P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 0, &self->g_at));
+    return p2p_state_scalar(m, "eta", P2P_STATE_REPLICATED, &self->eta);
 }
 
 static p2p_status
-both_start(void *instance, p2p_context *m)
+both_start(void *instance, p2p_method_context *m)
 {
     accelerated *self = instance;
     p2p_collective_config *config =
         P2PI_GATHER(NULL, P2PI_REFERENCES(0), .name = "h", .basis = self->base.opening.basis);
 
-    P2P_TRY(p2p_open(m, &self->base.up, config));
+    P2P_TRY(p2p_collective_open(m, &self->base.up, config));
     config->of = self->base.up;
     config->agreed_rate = &self->base.lam;
-    return p2p_open(m, &self->slow, config);
+    return p2p_collective_open(m, &self->slow, config);
 }
 
 static const p2pi_compose_link both = { .start = both_start, .send = both_send, .receive = p2pi_receive_up };
@@ -89,20 +89,20 @@ static const p2pi_compose_link both = { .start = both_start, .send = both_send, 
 /* ---- adiana */
 
 static void
-nesterov_mix(accelerated *self, const p2p_context *m)
+nesterov_mix(accelerated *self, const p2p_method_context *m)
 {
     p2p_vec_combine3(self->at, self->o.theta, p2p_view_of(self->z), 0.5, p2p_view_of(self->base.w),
                      0.5 - self->o.theta, p2p_view_of(m->x));
 }
 
 static p2p_status
-nesterov_step(void *instance, p2p_context *m)
+nesterov_step(void *instance, p2p_method_context *m)
 {
     accelerated *self = instance;
     const p2p_view G = p2p_view_of(self->base.out), at = p2p_view_of(self->at);
 
     p2p_vec_combine3(self->z, self->o.beta, p2p_view_of(self->z), 1 - self->o.beta, at, -self->o.gz, G);
-    if (p2p_coin(m, P2P_NODE_SHARED, 0, self->o.p))
+    if (p2p_method_bernoulli(m, P2P_NODE_SHARED, 0, self->o.p))
         p2p_vec_copy(self->base.w, p2p_view_of(m->x));
     p2p_vec_combine(m->x, 1, at, -m->step, G);
     nesterov_mix(self, m);
@@ -111,7 +111,7 @@ nesterov_step(void *instance, p2p_context *m)
 
 /* Set the automatic parameters for a compressor of relative variance omega. Returns the step size times L. */
 static double
-choose_adiana(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
+choose_adiana(void *instance, const p2p_run_info *at, const p2p_compressor_constants *c)
 {
     accelerated *self = instance;
     const double omega = p2pi_omega(c), n = p2pi_independent_senders(c, (double)at->nodes), mu = at->convexity;
@@ -130,12 +130,12 @@ choose_adiana(void *instance, const p2p_setting *at, const p2p_compressor_consta
 }
 
 static p2p_status
-nesterov_start(void *instance, p2p_context *m)
+nesterov_start(void *instance, p2p_method_context *m)
 {
     accelerated *self = instance;
 
     P2P_TRY(start_points(self, m));
-    P2P_TRY(p2pi_copy_of_x(m, "w", P2P_COMMON, &self->base.w));
+    P2P_TRY(p2pi_copy_of_x(m, "w", P2P_STATE_REPLICATED, &self->base.w));
     nesterov_mix(self, m);
     return P2P_OK;
 }
@@ -158,7 +158,7 @@ P2PI_ROW(adiana, accelerated, "adiana", "ADIANA: accelerated diana, for strongly
 static const p2p_option plus_options[] = { ADIANA_OPTIONS, P2PI_SMOOTHNESS, P2PI_END };
 
 static p2p_status
-adiana_plus_agreed(void *instance, p2p_context *m)
+adiana_plus_agreed(void *instance, p2p_method_context *m)
 {
     accelerated *self = instance;
 
@@ -167,7 +167,7 @@ adiana_plus_agreed(void *instance, p2p_context *m)
 }
 
 static p2p_status
-adiana_plus_start(void *instance, p2p_context *m)
+adiana_plus_start(void *instance, p2p_method_context *m)
 {
     static const p2pi_source source = { NESTEROV, .agreed = adiana_plus_agreed };
     static const p2pi_row row = { .options = plus_options, .source = &source, LINKS, .choose = choose_adiana };
@@ -178,7 +178,7 @@ adiana_plus_start(void *instance, p2p_context *m)
 }
 
 P2PI_COMPOSED(adiana_plus, accelerated, "adiana+", "adiana with smoothness-aware compression", "arXiv:2106.03524",
-              plus_options, P2P_METHOD_EXACT | P2P_METHOD_SKETCHES, NULL);
+              plus_options, P2P_METHOD_EXACT | P2P_METHOD_SECOND_ORDER, NULL);
 
 /* ---- canita */
 
@@ -190,7 +190,7 @@ theta(const accelerated *self, uint32_t round)
 
 /* Sets the round's gradient point `at`, and caps eta at step / (beta + 3/2), where beta is the paper's constant. */
 static void
-anita_prepare(accelerated *self, const p2p_context *m, uint32_t round, double eta)
+anita_prepare(accelerated *self, const p2p_method_context *m, uint32_t round, double eta)
 {
     const double b = self->b, omega = self->omega, n = self->senders, th = theta(self, round);
     const double beta = 48 * omega * (1 + omega) * (1 + b + 2 * (1 + omega)) / (n * (1 + b) * (1 + b));
@@ -201,13 +201,13 @@ anita_prepare(accelerated *self, const p2p_context *m, uint32_t round, double et
 
 /* z <- z - (eta / th) G, and w <- th z + (1 - th) w with probability 1 / (1 + b). The point w is stored in m->x. */
 static p2p_status
-anita_step(void *instance, p2p_context *m)
+anita_step(void *instance, p2p_method_context *m)
 {
     accelerated *self = instance;
     const double th = theta(self, m->round), growth = 1 + 1 / ((double)m->round + 9 * (1 + self->b + self->omega));
 
     p2p_vec_axpy(self->z, -self->eta / th, p2p_view_of(self->base.out));
-    if (p2p_coin(m, P2P_NODE_SHARED, 0, 1 / (1 + self->b)))
+    if (p2p_method_bernoulli(m, P2P_NODE_SHARED, 0, 1 / (1 + self->b)))
         p2p_vec_axpby(m->x, th, p2p_view_of(self->z), 1 - th);
     anita_prepare(self, m, m->round + 1, growth * self->eta);
     return P2P_OK;
@@ -215,7 +215,7 @@ anita_step(void *instance, p2p_context *m)
 
 /* Sets lam = 1 / (1 + omega) and b = min(omega, (1 + omega) sqrt(omega / n)) for n independent senders. */
 static double
-choose_canita(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
+choose_canita(void *instance, const p2p_run_info *at, const p2p_compressor_constants *c)
 {
     accelerated *self = instance;
 
@@ -228,7 +228,7 @@ choose_canita(void *instance, const p2p_setting *at, const p2p_compressor_consta
 }
 
 static p2p_status
-anita_start(void *instance, p2p_context *m)
+anita_start(void *instance, p2p_method_context *m)
 {
     accelerated *self = instance;
     const double sum = 1 + self->b + self->omega;

@@ -24,7 +24,7 @@ typedef struct {
  * workers.
  */
 static double
-choose_artemis(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
+choose_artemis(void *instance, const p2p_run_info *at, const p2p_compressor_constants *c)
 {
     p2pi_compose *p = instance;
     const double omega = p2pi_omega(c), n = (double)at->nodes;
@@ -36,20 +36,20 @@ choose_artemis(void *instance, const p2p_setting *at, const p2p_compressor_const
 }
 
 static double
-choose_artemis_pp(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
+choose_artemis_pp(void *instance, const p2p_run_info *at, const p2p_compressor_constants *c)
 {
     p2pi_compose *p = instance;
 
     if (p->part == 0)
         p->part = (int64_t)(at->nodes + 1) / 2;
     if (((artemis_pp *)instance)->pp == 1)
-        p->opening.flags = P2P_SENDERS;
+        p->opening.flags = P2P_COLLECTIVE_SENDERS;
     return choose_artemis(p, at, c);
 }
 
 /* Returns the step size times L, from the relative variances of the averaged uplink and of the downlink. */
 static double
-choose_mcm(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
+choose_mcm(void *instance, const p2p_run_info *at, const p2p_compressor_constants *c)
 {
     p2pi_compose *p = instance;
     const double up = p2pi_omega(c) / p2pi_independent_senders(c, (double)at->nodes), down = p->omega_down;
@@ -69,21 +69,21 @@ typedef struct {
 } dore;
 
 static p2p_status
-update_send(void *instance, p2p_context *m)
+update_send(void *instance, p2p_method_context *m)
 {
     const dore *self = instance;
 
     if (m->root)
         p2p_vec_axpby(self->e, -m->step, p2p_view_of(self->base.out), self->eta);
-    return p2p_send(m, self->base.down, p2p_view_of(self->e));
+    return p2p_collective_send(m, self->base.down, p2p_view_of(self->e));
 }
 
 static p2p_status
-update_receive(void *instance, p2p_context *m)
+update_receive(void *instance, p2p_method_context *m)
 {
     const dore *self = instance;
 
-    P2P_TRY(p2p_receive(m, self->base.down, self->base.out));
+    P2P_TRY(p2p_collective_receive(m, self->base.down, self->base.out));
     if (m->root)
         p2p_vec_axpy(self->e, -1, p2p_view_of(self->base.out));
     p2p_vec_axpy(m->x, self->beta, p2p_view_of(self->base.out));
@@ -96,7 +96,7 @@ update_receive(void *instance, p2p_context *m)
  * more, because no entry of its error exceeds the largest entry of its input.
  */
 static p2p_status
-use_constants_of_paper(dore *self, p2p_context *m)
+use_constants_of_paper(dore *self, p2p_method_context *m)
 {
     const p2p_compressor_constants *c;
     const char *spec;
@@ -104,11 +104,11 @@ use_constants_of_paper(dore *self, p2p_context *m)
 
     p2pi_unwrap(&self->base.down_spec);
     spec = p2pi_down_spec(&self->base, m);
-    P2P_TRY(p2p_constants(m, NULL, 0, &c, &up));
-    P2P_TRY(p2p_constants(m, spec, 0, &c, &self->variance));
+    P2P_TRY(p2p_method_compressor_constants(m, NULL, 0, &c, &up));
+    P2P_TRY(p2p_method_compressor_constants(m, spec, 0, &c, &self->variance));
     if (up <= 4)
         p2pi_if_auto(&self->base.lam, 0.1);
-    limit = c->traits & P2P_MAX_NORM ? 1.6 : 0.8;
+    limit = c->traits & P2P_COMPRESSOR_MAX_NORM ? 1.6 : 0.8;
     p2pi_if_auto(&self->eta, self->variance < limit && !p2pi_reaches_worst_case(c) ? 1 : 0);
     p2pi_if_auto(&self->beta, 1);
     return P2P_OK;
@@ -119,7 +119,7 @@ use_constants_of_paper(dore *self, p2p_context *m)
  * step L)^2 variance < 1.
  */
 static double
-choose_dore(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
+choose_dore(void *instance, const p2p_run_info *at, const p2p_compressor_constants *c)
 {
     const dore *self = instance;
 
@@ -127,12 +127,12 @@ choose_dore(void *instance, const p2p_setting *at, const p2p_compressor_constant
 }
 
 static p2p_status
-update_start(void *instance, p2p_context *m)
+update_start(void *instance, p2p_method_context *m)
 {
     dore *self = instance;
 
     P2P_TRY(p2pi_open_down(&self->base, m, (p2p_collective_config){ 0 }));
-    return p2p_vector(m, "e-down", P2P_COMMON, 0, &self->e);
+    return p2p_state_vector(m, "e-down", P2P_STATE_REPLICATED, 0, &self->e);
 }
 
 static const p2pi_compose_link update = {
@@ -167,7 +167,7 @@ static const p2p_option dore_options[] = {
     P2PI_END
 };
 
-#define LINKS(downlink) .up = &p2pi_up_reference, .down = &(downlink), P2PI_NEEDS(P2P_UNBIASED, "unbiased")
+#define LINKS(downlink) .up = &p2pi_up_reference, .down = &(downlink), P2PI_NEEDS(P2P_COMPRESSOR_UNBIASED, "unbiased")
 
 P2PI_ROW(artemis, p2pi_compose, "artemis",
          "Artemis: diana with a compressed gradient estimate in the downlink; exact", "arXiv:2006.14591",
@@ -180,7 +180,7 @@ P2PI_ROW(rand_mcm, p2pi_compose, "rand-mcm", "mcm with an independent downlink m
          "arXiv:2102.12528", mcm_options, P2P_METHOD_EXACT, NULL, LINKS(p2pi_down_mcm_each), .choose = choose_mcm);
 
 static p2p_status
-dore_start(void *instance, p2p_context *m)
+dore_start(void *instance, p2p_method_context *m)
 {
     static const p2pi_row row = { .options = dore_options, LINKS(update), .choose = choose_dore };
 

@@ -18,7 +18,7 @@ typedef struct {
 } cafe;
 
 static p2p_status
-predicted_send(void *instance, p2p_context *m)
+predicted_send(void *instance, p2p_method_context *m)
 {
     cafe *self = instance;
 
@@ -27,7 +27,7 @@ predicted_send(void *instance, p2p_context *m)
 }
 
 static p2p_status
-predicted_receive(void *instance, p2p_context *m)
+predicted_receive(void *instance, p2p_method_context *m)
 {
     cafe *self = instance;
 
@@ -38,12 +38,12 @@ predicted_receive(void *instance, p2p_context *m)
 }
 
 static p2p_status
-predicted_start(void *instance, p2p_context *m)
+predicted_start(void *instance, p2p_method_context *m)
 {
     cafe *self = instance;
 
-    P2P_TRY(p2p_open(m, &self->base.up, P2PI_GATHER(NULL)));
-    return p2p_vector(m, "c", P2P_COMMON, 0, &self->c);
+    P2P_TRY(p2p_collective_open(m, &self->base.up, P2PI_GATHER(NULL)));
+    return p2p_state_vector(m, "c", P2P_STATE_REPLICATED, 0, &self->c);
 }
 
 #define PREDICTED .start = predicted_start, .send = predicted_send, .receive = predicted_receive
@@ -51,7 +51,7 @@ predicted_start(void *instance, p2p_context *m)
 /* ---- cafe */
 
 static p2p_status
-keep_direction(void *instance, p2p_context *m)
+keep_direction(void *instance, p2p_method_context *m)
 {
     const cafe *self = instance;
 
@@ -62,7 +62,7 @@ keep_direction(void *instance, p2p_context *m)
 
 /* Returns the step size times L. `lost` bounds |C(v) - v| / |v|. */
 static double
-choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
+choose(void *instance, const p2p_run_info *at, const p2p_compressor_constants *c)
 {
     const double lost = sqrt(1 - p2pi_delta(c));
 
@@ -81,39 +81,39 @@ P2PI_ROW(cafe, cafe, "cafe", "CAFe: all workers compress their difference from t
 /* ---- cafe-s has an additional stage, in which the root sends c */
 
 static p2p_view
-guide_point(void *instance, p2p_context *m)
+guide_point(void *instance, p2p_method_context *m)
 {
     (void)instance;
-    return m->root ? p2p_view_of(m->x) : p2p_nothing;
+    return m->root ? p2p_view_of(m->x) : P2P_NO_VECTOR;
 }
 
 static p2p_status
-guide_send(void *instance, p2p_context *m)
+guide_send(void *instance, p2p_method_context *m)
 {
     const cafe *self = instance;
 
-    return p2p_send(m, self->prediction, p2p_view_of(m->g));
+    return p2p_collective_send(m, self->prediction, p2p_view_of(m->g));
 }
 
 static p2p_status
-guide_receive(void *instance, p2p_context *m)
+guide_receive(void *instance, p2p_method_context *m)
 {
     const cafe *self = instance;
 
-    return p2p_receive(m, self->prediction, self->c);
+    return p2p_collective_receive(m, self->prediction, self->c);
 }
 
 static p2p_view
-worker_point(void *instance, p2p_context *m)
+worker_point(void *instance, p2p_method_context *m)
 {
     cafe *self = instance;
 
     self->base.absent = m->root;
-    return self->base.absent ? p2p_nothing : p2p_view_of(m->x);
+    return self->base.absent ? P2P_NO_VECTOR : p2p_view_of(m->x);
 }
 
 static p2p_status
-guided_start(void *instance, p2p_context *m)
+guided_start(void *instance, p2p_method_context *m)
 {
     static const p2pi_compose_link up = { PREDICTED };
     static const p2pi_row row = {
@@ -122,7 +122,7 @@ guided_start(void *instance, p2p_context *m)
     cafe *self = instance;
 
     P2P_TRY(p2pi_compose_start(&self->base, m, &row));
-    P2P_TRY(p2pi_open_plain(m, &self->prediction, P2P_BROADCAST, 0));
+    P2P_TRY(p2pi_open_plain(m, &self->prediction, P2P_ROUTE_BROADCAST, 0));
     if (m->setting->roots != 1)
         return p2p_fail(P2P_ENOTSUP, "method \"%s\" requires a single server to act as the guide: use topology star",
                         m->setting->method);

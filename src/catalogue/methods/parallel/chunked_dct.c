@@ -138,13 +138,13 @@ cosine(size_t n, size_t frequency, size_t i)
 
 /* Tabulates the DCT matrix of order n and its transpose, unless they exist already. */
 static p2p_status
-make_cosines(p2pi_dct *self, p2p_context *m, size_t n)
+make_cosines(p2pi_dct *self, p2p_method_context *m, size_t n)
 {
     p2pi_cosines *c = &self->cosines[n];
 
     if (c->rows != NULL)
         return P2P_OK;
-    if ((c->rows = p2p_alloc(m, 2 * n * n * sizeof(double))) == NULL)
+    if ((c->rows = p2p_method_alloc(m, 2 * n * n * sizeof(double))) == NULL)
         return P2P_ENOMEM;
     c->n = n;
     c->columns = c->rows + n * n;
@@ -155,9 +155,9 @@ make_cosines(p2pi_dct *self, p2p_context *m, size_t n)
 }
 
 p2p_status
-p2pi_dct_start(p2pi_dct *self, p2p_context *m, size_t side)
+p2pi_dct_start(p2pi_dct *self, p2p_method_context *m, size_t side)
 {
-    *self = (p2pi_dct){ .side = side, .cosines = p2p_alloc(m, (side + 1) * sizeof *self->cosines) };
+    *self = (p2pi_dct){ .side = side, .cosines = p2p_method_alloc(m, (side + 1) * sizeof *self->cosines) };
     if (self->cosines == NULL)
         return P2P_ENOMEM;
     p2p_problem_layers(m->problem, &self->layers, &self->layer);
@@ -169,7 +169,7 @@ p2pi_dct_start(p2pi_dct *self, p2p_context *m, size_t side)
             return P2P_ENOMEM;
         self->largest = size > self->largest ? size : self->largest;
     }
-    if ((self->chunk = p2p_alloc(m, 2 * self->largest * sizeof(double))) == NULL)
+    if ((self->chunk = p2p_method_alloc(m, 2 * self->largest * sizeof(double))) == NULL)
         return P2P_ENOMEM;
     self->half = self->chunk + self->largest;
     return P2P_OK;

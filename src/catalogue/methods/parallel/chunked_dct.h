@@ -26,7 +26,7 @@ typedef struct {
 } p2pi_dct;
 
 /** Prepare the transform for the layers of m->problem. P2P_ENOMEM. */
-p2p_status p2pi_dct_start(p2pi_dct *self, p2p_context *m, size_t side);
+p2p_status p2pi_dct_start(p2pi_dct *self, p2p_method_context *m, size_t side);
 /** Returns the entries of each chunk of a layer. */
 size_t p2pi_dct_chunk_size(const p2pi_dct *self, const p2p_layer *layer);
 /** The vectors must not overlap. */

@@ -12,7 +12,8 @@
 
 /* Append key and value to option up, if it selects this compressor without the key. */
 static void
-add_default(p2pi_compose *self, const p2p_context *m, const char *compressor, const char *key, const char *value)
+add_default(p2pi_compose *self, const p2p_method_context *m, const char *compressor, const char *key,
+            const char *value)
 {
     char *spec = self->up_spec.s;
     const size_t len = strlen(spec);
@@ -35,13 +36,13 @@ static const p2p_option terngrad_options[] = { COMMON("auto", "heavy-ball", "ter
 static const p2p_option threelc_options[] = { COMMON("auto", "heavy-ball", "threelc:code=best"), P2PI_DOWN("same"),
                                               P2PI_EF, P2PI_END };
 
-/* TernGrad uses no error feedback (P2P_FORGET), which would undo the clipping, its only source of bias. */
+/* TernGrad uses no error feedback (P2P_MEMORY_NONE), which would undo the clipping, its only source of bias. */
 P2PI_ROW(terngrad, p2pi_compose, "terngrad", "TernGrad: clipped random ternary gradients", "arXiv:1705.07878",
-         terngrad_options, 0, "auto", P2PI_AVERAGE(P2P_FORGET));
+         terngrad_options, 0, "auto", P2PI_AVERAGE(P2P_MEMORY_NONE));
 
 /* Keeps code=best when the user overrides option `up` without choosing a code, for example to set the sparsity. */
 static p2p_status
-add_code(void *instance, p2p_context *m)
+add_code(void *instance, p2p_method_context *m)
 {
     add_default(instance, m, "threelc", "code=", "best");
     return P2P_OK;
@@ -51,7 +52,7 @@ static const p2pi_source with_best_code = { .start = add_code, .separable = true
 
 P2PI_ROW(threelc, p2pi_compose, "3lc", "3LC: ternary values with error feedback in both directions",
          "arXiv:1802.07389", threelc_options, 0, "auto", .up = &p2pi_up_mean, .down = &p2pi_down_replica,
-         .memory = P2P_ERROR_IF_BIASED, .source = &with_best_code);
+         .memory = P2P_MEMORY_ERROR_FEEDBACK_IF_BIASED, .source = &with_best_code);
 
 /* ---- over an all-reduce */
 
@@ -72,7 +73,7 @@ SUM_ROW(qallreduce_ms, "qallreduce-ms", "qallreduce with finer levels for small 
 
 /* Give the uplink compressor the schedule of the published implementation, unless the option up specifies one. */
 static p2p_status
-add_schedule(void *instance, p2p_context *m)
+add_schedule(void *instance, p2p_method_context *m)
 {
     add_default(instance, m, "greedylore", "tau=", "200");
     add_default(instance, m, "greedylore", "start=", "10");
@@ -83,8 +84,8 @@ static const p2pi_source scheduled = { .start = add_schedule, .separable = true 
 
 #define GREEDY_ROW(id, name, help, step, optimiser)                                                                  \
     static const p2p_option id##_options[] = { COMMON(step, optimiser, "greedylore:tau=200,memory=own"), P2PI_END }; \
-    P2PI_ROW(id, p2pi_compose, name, help, "arXiv:2507.08784", id##_options, 0, "auto", P2PI_AVERAGE(P2P_FORGET),    \
-             .flags = P2P_SUMMED, .source = &scheduled)
+    P2PI_ROW(id, p2pi_compose, name, help, "arXiv:2507.08784", id##_options, 0, "auto",                              \
+             P2PI_AVERAGE(P2P_MEMORY_NONE), .flags = P2P_COLLECTIVE_SUMMED, .source = &scheduled)
 
 GREEDY_ROW(greedylore, "greedylore", "GreedyLore: projection on the best stored singular vectors", "auto",
            "heavy-ball");

@@ -20,61 +20,62 @@ typedef struct {
 /* ---- a round */
 
 static p2p_status
-up_send(void *instance, p2p_context *m)
+up_send(void *instance, p2p_method_context *m)
 {
     const corrected *self = instance;
     const p2p_view e = p2p_view_of(self->e), g = p2p_view_of(m->g);
 
-    p2p_vec_sub(m->g, g, p2p_remembered(m, self->shift));
+    p2p_vec_sub(m->g, g, p2p_collective_memory(m, self->shift));
     p2p_vec_combine3(self->e, 1, e, 1, g, 1, p2p_view_of(self->H));
-    P2P_TRY(p2p_send(m, self->base.up, e));
-    P2P_TRY(p2p_sent(m, self->base.up, self->base.out));
+    P2P_TRY(p2p_collective_send(m, self->base.up, e));
+    P2P_TRY(p2p_collective_own_message(m, self->base.up, self->base.out));
     p2p_vec_sub(self->e, e, p2p_view_of(self->base.out));
-    return p2p_send_change(m, self->shift, g);
+    return p2p_collective_send_innovation(m, self->shift, g);
 }
 
 static p2p_status
-down_send(void *instance, p2p_context *m)
+down_send(void *instance, p2p_method_context *m)
 {
     corrected *self = instance;
 
-    P2P_TRY(p2p_receive(m, self->shift, self->H));
+    P2P_TRY(p2p_collective_receive(m, self->shift, self->H));
     P2P_TRY(p2pi_send_model(self, m));
-    return p2p_send(m, self->mean, p2p_view_of(self->H));
+    return p2p_collective_send(m, self->mean, p2p_view_of(self->H));
 }
 
 static p2p_status
-down_receive(void *instance, p2p_context *m)
+down_receive(void *instance, p2p_method_context *m)
 {
     corrected *self = instance;
 
     P2P_TRY(p2pi_receive_model(self, m));
-    return p2p_receive(m, self->mean, self->H);
+    return p2p_collective_receive(m, self->mean, self->H);
 }
 
 /* ---- start */
 
 static p2p_status
-up_start(void *instance, p2p_context *m)
+up_start(void *instance, p2p_method_context *m)
 {
     corrected *self = instance;
     double omega;
 
-    P2P_TRY(p2p_open(m, &self->base.up, P2PI_GATHER(NULL)));
+    P2P_TRY(p2p_collective_open(m, &self->base.up, P2PI_GATHER(NULL)));
     P2P_TRY(p2pi_need_unbiased(m, "shift", &self->shift_spec, &omega));
-    P2P_TRY(p2p_vector(m, "e", P2P_OWN, 0, &self->e));
-    P2P_TRY(p2p_vector(m, "H", P2P_COMMON, 0, &self->H));
+    P2P_TRY(p2p_state_vector(m, "e", P2P_STATE_LOCAL, 0, &self->e));
+    P2P_TRY(p2p_state_vector(m, "H", P2P_STATE_REPLICATED, 0, &self->H));
     p2pi_if_auto(&self->base.lam, 1 / (1 + omega));
-    return p2p_open(m, &self->shift, P2PI_GATHER(self->shift_spec.s, P2PI_REFERENCES(self->base.lam), .name = "h"));
+    return p2p_collective_open(m, &self->shift,
+                               P2PI_GATHER(self->shift_spec.s, P2PI_REFERENCES(self->base.lam), .name = "h"));
 }
 
 static p2p_status
-down_start(void *instance, p2p_context *m)
+down_start(void *instance, p2p_method_context *m)
 {
     corrected *self = instance;
 
     P2P_TRY(p2pi_down_model.start(self, m));
-    return p2pi_open_plain(m, &self->mean, P2P_BROADCAST, 0);
+    return p2pi_open_plain(m, &self->mean, P2P_ROUTE_BROADCAST, 0);
 }
 
 /* ---- the tables */

@@ -27,11 +27,11 @@ static const p2pi_source *const sources[] = { NULL,
                                               &p2pi_source_delta,
                                               &p2pi_source_delta };
 static const p2pi_row collectives[] = {
-    [HUB] = { P2PI_AVERAGE(P2P_ERROR_IF_BIASED) },
-    [HUB_MODEL] = { .up = &p2pi_up_mean, .down = &p2pi_down_replica, .memory = P2P_ERROR_IF_BIASED },
+    [HUB] = { P2PI_AVERAGE(P2P_MEMORY_ERROR_FEEDBACK_IF_BIASED) },
+    [HUB_MODEL] = { .up = &p2pi_up_mean, .down = &p2pi_down_replica, .memory = P2P_MEMORY_ERROR_FEEDBACK_IF_BIASED },
     [MAJORITY] = { .up = &p2pi_up_votes, .down = &p2pi_down_majority },
     [FLAT_ONEBIT] = { .up = &p2pi_up_flat, .down = &p2pi_down_flat },
-    [ALL_REDUCE] = { P2PI_AVERAGE(P2P_ERROR_IF_BIASED), .flags = P2P_SUMMED },
+    [ALL_REDUCE] = { P2PI_AVERAGE(P2P_MEMORY_ERROR_FEEDBACK_IF_BIASED), .flags = P2P_COLLECTIVE_SUMMED },
 };
 
 static const p2p_option compose_options[] = {
@@ -67,7 +67,7 @@ static const p2p_option compose_options[] = {
  * optimiser, so the source must supply a gradient or momentum instead of a finished update.
  */
 static p2p_status
-check_collective(const custom *self, const p2p_context *m)
+check_collective(const custom *self, const p2p_method_context *m)
 {
     const bool votes = self->collective == MAJORITY || self->collective == FLAT_ONEBIT;
 
@@ -91,7 +91,7 @@ check_collective(const custom *self, const p2p_context *m)
 
 /* A shift replaces error feedback, and all nodes must know the direction. */
 static p2p_status
-check_estimator(const custom *self, const p2p_context *m)
+check_estimator(const custom *self, const p2p_method_context *m)
 {
     const bool sums = self->collective == HUB || self->collective == ALL_REDUCE;
 
@@ -104,7 +104,7 @@ check_estimator(const custom *self, const p2p_context *m)
 }
 
 static p2p_status
-check_sampling(const custom *self, const p2p_context *m)
+check_sampling(const custom *self, const p2p_method_context *m)
 {
     const bool all = self->collective == ALL_REDUCE || self->collective == FLAT_ONEBIT || self->source == GATE;
 
@@ -134,7 +134,7 @@ choose_source(custom *self, p2pi_row *row)
 }
 
 static p2p_status
-compose_start(void *instance, p2p_context *m)
+compose_start(void *instance, p2p_method_context *m)
 {
     custom *self = instance;
     p2pi_row row = collectives[self->collective];

@@ -33,24 +33,24 @@ typedef struct {
 /* ---- source: h' */
 
 static bool
-restarts(const dasha *self, const p2p_context *m)
+restarts(const dasha *self, const p2p_method_context *m)
 {
-    return m->round == 0 || p2p_coin(m, P2P_NODE_SHARED, 0, self->p);
+    return m->round == 0 || p2p_method_bernoulli(m, P2P_NODE_SHARED, 0, self->p);
 }
 
 static bool
-uses_difference(const dasha *self, const p2p_context *m)
+uses_difference(const dasha *self, const p2p_method_context *m)
 {
     return self->base.row.variant != GRAD && !restarts(self, m);
 }
 
 static p2p_view
-estimate_point(void *instance, p2p_context *m)
+estimate_point(void *instance, p2p_method_context *m)
 {
     const dasha *self = instance;
 
     if (m->pass == 0)
-        return uses_difference(self, m) ? p2p_view_of(self->before) : p2p_nothing;
+        return uses_difference(self, m) ? p2p_view_of(self->before) : P2P_NO_VECTOR;
     if (restarts(self, m)) {
         m->draw = P2P_ALL_SAMPLES;
         m->samples = self->samples;
@@ -61,10 +61,10 @@ estimate_point(void *instance, p2p_context *m)
 
 /* The first pass stores b_i(x'), or draws the big minibatch for the second one. */
 static p2p_status
-estimate_compute(void *instance, p2p_context *m)
+estimate_compute(void *instance, p2p_method_context *m)
 {
     dasha *self = instance;
-    const p2p_setting *at = m->setting;
+    const p2p_run_info *at = m->setting;
     const p2p_batch big = { .samples = m->round > 0 ? (size_t)self->big : 0, .shuffle = at->shuffle };
     const double kept = 1 - self->b;
 
@@ -81,21 +81,21 @@ estimate_compute(void *instance, p2p_context *m)
 /* ---- uplink */
 
 static p2p_status
-change_send(void *instance, p2p_context *m)
+change_send(void *instance, p2p_method_context *m)
 {
     dasha *self = instance;
     const p2p_view fresh = p2p_view_of(m->g), h = p2p_view_of(self->h), change = p2p_view_of(self->scratch);
 
     if (self->base.row.variant != GRAD)
         p2p_vec_copy(self->before, p2pi_model(&self->base, m));
-    p2p_vec_sub(self->scratch, p2p_remembered(m, self->base.up), h);
+    p2p_vec_sub(self->scratch, p2p_collective_memory(m, self->base.up), h);
     p2p_vec_combine3(self->scratch, 1, fresh, -1, h, -self->a, change);
     p2p_vec_copy(self->h, fresh);
     if (m->round == 0 && self->from_zero)
         return P2P_OK;
     if (m->round == 0 || (self->base.row.variant == SYNC && restarts(self, m)))
-        return p2p_send(m, self->base.up_dense, fresh);
-    return p2p_send_change(m, self->base.up, change);
+        return p2p_collective_send(m, self->base.up_dense, fresh);
+    return p2p_collective_send_innovation(m, self->base.up, change);
 }
 
 /* ---- automatic parameters */
@@ -105,7 +105,7 @@ change_send(void *instance, p2p_context *m)
  * the smoothness constant of its node.
  */
 static double
-choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
+choose(void *instance, const p2p_run_info *at, const p2p_compressor_constants *c)
 {
     dasha *self = instance;
     const double omega = p2pi_omega(c), n = p2pi_independent_senders(c, (double)at->nodes),
@@ -130,7 +130,7 @@ choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
 /* ---- start */
 
 static p2p_status
-estimate_start(void *instance, p2p_context *m)
+estimate_start(void *instance, p2p_method_context *m)
 {
     dasha *self = instance;
 
@@ -139,20 +139,22 @@ estimate_start(void *instance, p2p_context *m)
         P2P_TRY(p2pi_need_gradients(m));
     if (self->base.row.variant == SYNC && p2p_problem_samples(m->problem) == 0)
         return p2p_fail(P2P_ENOTSUP, "method \"%s\" requires a problem with data samples", m->setting->method);
-    if (self->big > 0 && (self->samples = p2p_alloc(m, (size_t)self->big * sizeof *self->samples)) == NULL)
+    if (self->big > 0 && (self->samples = p2p_method_alloc(m, (size_t)self->big * sizeof *self->samples)) == NULL)
         return P2P_ENOMEM;
-    P2P_TRY(p2p_vector(m, "h", P2P_OWN, 0, &self->h));
-    P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->scratch));
-    return self->base.row.variant == GRAD ? P2P_OK : p2p_vector(m, "before", P2P_COMMON, 0, &self->before);
+    P2P_TRY(p2p_state_vector(m, "h", P2P_STATE_LOCAL, 0, &self->h));
+    P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 0, &self->scratch));
+    return self->base.row.variant == GRAD ? P2P_OK
+                                          : p2p_state_vector(m, "before", P2P_STATE_REPLICATED, 0, &self->before);
 }
 
 static p2p_status
-change_start(void *instance, p2p_context *m)
+change_start(void *instance, p2p_method_context *m)
 {
     p2pi_compose *self = instance;
 
-    P2P_TRY(p2p_open(m, &self->up, P2PI_GATHER(NULL, P2PI_REFERENCES(1), .name = "own", .flags = P2P_BY_RULE)));
-    return p2p_open(m, &self->up_dense, P2PI_GATHER("identity", P2PI_REFERENCES(1), .of = self->up));
+    P2P_TRY(p2p_collective_open(
+        m, &self->up, P2PI_GATHER(NULL, P2PI_REFERENCES(1), .name = "own", .flags = P2P_COLLECTIVE_AGGREGATED)));
+    return p2p_collective_open(m, &self->up_dense, P2PI_GATHER("identity", P2PI_REFERENCES(1), .of = self->up));
 }
 
 /* ---- the tables */
@@ -178,8 +180,8 @@ static const p2p_option sync_options[] = { FIRST, P("probability of a round with
 
 #define ROW(id, name, help, options, traits, variant_)                                                               \
     P2PI_ROW(id, dasha, name, help, "arXiv:2202.01268", options, P2P_METHOD_ROBUST | (traits), NULL,                 \
-             .source = &estimate, .up = &changes, .down = &p2pi_down_model, P2PI_NEEDS(P2P_UNBIASED, "unbiased"),    \
-             .choose = choose, .variant = variant_)
+             .source = &estimate, .up = &changes, .down = &p2pi_down_model,                                          \
+             P2PI_NEEDS(P2P_COMPRESSOR_UNBIASED, "unbiased"), .choose = choose, .variant = variant_)
 
 ROW(dasha, "dasha", "DASHA: compressed gradient differences with momentum; exact", dasha_options, P2P_METHOD_EXACT,
     GRAD);

@@ -41,7 +41,7 @@ keep_largest(const demo *self, p2p_vec chunk, p2p_vec q)
 
 /* The message of a layer in half precision is rounded, and its rounding error stays in the momentum. */
 static p2p_status
-send_largest(void *instance, p2p_context *m)
+send_largest(void *instance, p2p_method_context *m)
 {
     const demo *self = instance;
 
@@ -53,8 +53,8 @@ send_largest(void *instance, p2p_context *m)
         for (size_t at = layer->offset; at < end; at += size)
             keep_largest(self, p2pi_slice(self->m, at, size), p2pi_slice(self->q, at, size));
     }
-    P2P_TRY(p2p_send(m, self->up, p2p_view_of(self->q)));
-    P2P_TRY(p2p_sent(m, self->up, self->q));
+    P2P_TRY(p2p_collective_send(m, self->up, p2p_view_of(self->q)));
+    P2P_TRY(p2p_collective_own_message(m, self->up, self->q));
     p2p_vec_axpy(self->m, -1, p2p_view_of(self->q));
     return P2P_OK;
 }
@@ -68,7 +68,7 @@ count_nonzeros(p2p_view v, p2p_vec counts)
 }
 
 static p2p_status
-average_over_senders(void *instance, p2p_context *m)
+average_over_senders(void *instance, p2p_method_context *m)
 {
     const demo *self = instance;
     const p2p_vec senders = m->g;
@@ -78,7 +78,7 @@ average_over_senders(void *instance, p2p_context *m)
         return P2P_OK;
     p2p_vec_zero(self->q);
     p2p_vec_zero(senders);
-    for (size_t i = 0; p2p_hear_one(m, self->up, i, &heard); i++)
+    for (size_t i = 0; p2p_collective_message(m, self->up, i, &heard); i++)
         if (heard.v.data != NULL) {
             p2p_vec_axpy(self->q, 1, heard.v);
             count_nonzeros(heard.v, senders);
@@ -93,21 +93,21 @@ average_over_senders(void *instance, p2p_context *m)
 }
 
 static p2p_status
-send_mean(void *instance, p2p_context *m)
+send_mean(void *instance, p2p_method_context *m)
 {
     const demo *self = instance;
 
-    return self->down != NULL ? p2p_send(m, self->down, p2p_view_of(self->q)) : P2P_OK;
+    return self->down != NULL ? p2p_collective_send(m, self->down, p2p_view_of(self->q)) : P2P_OK;
 }
 
 /* x <- (1 - step wd) x - step sign(inverse DCT(q)) */
 static p2p_status
-descend(void *instance, p2p_context *m)
+descend(void *instance, p2p_method_context *m)
 {
     const demo *self = instance;
 
     if (self->down != NULL)
-        P2P_TRY(p2p_receive(m, self->down, self->q));
+        P2P_TRY(p2p_collective_receive(m, self->down, self->q));
     p2pi_dct_inverse(&self->dct, self->q, m->g);
     p2p_map(P2P_MAP_SIGN, m->g, (p2p_operands){ 0 });
     p2p_vec_axpby(m->x, -m->step, p2p_view_of(m->g), 1 - m->step * self->wd);
@@ -118,34 +118,35 @@ descend(void *instance, p2p_context *m)
 
 /* Every entry moves by the step size, as in the first steps of Adam. A larger model needs a smaller one. */
 static double
-usual_step(const p2p_context *m)
+usual_step(const p2p_method_context *m)
 {
     return fmax(3e-4, fmin(1e-2, 0.3 / sqrt((double)m->setting->dim)));
 }
 
 static p2p_status
-open_links(demo *self, p2p_context *m)
+open_links(demo *self, p2p_method_context *m)
 {
-    P2P_TRY(p2p_open(m, &self->up, P2PI_GATHER(P2PI_NONZEROS, .flags = P2P_BY_LAYERS)));
+    P2P_TRY(p2p_collective_open(m, &self->up, P2PI_GATHER(P2PI_NONZEROS, .flags = P2P_COLLECTIVE_BY_LAYERS)));
     if (m->setting->roots > 1)
         return P2P_OK;
-    return p2p_open(m, &self->down, &(p2p_collective_config){ .route = P2P_BROADCAST, .compressor = P2PI_NONZEROS });
+    return p2p_collective_open(m, &self->down,
+                               &(p2p_collective_config){ .route = P2P_ROUTE_BROADCAST, .compressor = P2PI_NONZEROS });
 }
 
 static p2p_status
-start(void *instance, p2p_context *m)
+start(void *instance, p2p_method_context *m)
 {
     demo *self = instance;
 
     m->separable = P2P_SEPARABLE_BY_LAYERS;
     p2pi_normalises(m);
-    P2P_TRY(p2p_auto_step(m, usual_step(m), 0));
+    P2P_TRY(p2p_method_auto_step(m, usual_step(m), 0));
     P2P_TRY(open_links(self, m));
-    P2P_TRY(p2p_vector(m, "momentum", P2P_OWN, 0, &self->m));
-    P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->q));
+    P2P_TRY(p2p_state_vector(m, "momentum", P2P_STATE_LOCAL, 0, &self->m));
+    P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 0, &self->q));
     P2P_TRY(p2pi_dct_start(&self->dct, m, (size_t)self->side));
-    self->index = p2p_alloc(m, self->dct.largest * sizeof *self->index);
-    self->work = p2p_alloc(m, p2p_largest_work(self->dct.largest));
+    self->index = p2p_method_alloc(m, self->dct.largest * sizeof *self->index);
+    self->work = p2p_method_alloc(m, p2p_largest_work(self->dct.largest));
     return self->index != NULL && self->work != NULL ? P2P_OK : P2P_ENOMEM;
 }
 

@@ -28,7 +28,7 @@ typedef struct {
 /* ---- a round */
 
 static p2p_status
-send(void *instance, p2p_context *m)
+send(void *instance, p2p_method_context *m)
 {
     const dgc *self = instance;
     const p2p_view g = p2p_view_of(m->g), u = p2p_view_of(self->momentum.m), e = p2p_view_of(self->e);
@@ -42,17 +42,17 @@ send(void *instance, p2p_context *m)
         p2p_vec_axpby(self->momentum.m, 1, g, self->momentum.beta);
         p2p_vec_axpy(self->e, 1, u);
     }
-    p2p_use_other(m, self->base.up, (size_t)(epoch < self->warm ? epoch : self->warm));
-    return p2p_send(m, self->base.up, e);
+    p2p_collective_use_compressor(m, self->base.up, (size_t)(epoch < self->warm ? epoch : self->warm));
+    return p2p_collective_send(m, self->base.up, e);
 }
 
 static p2p_status
-receive(void *instance, p2p_context *m)
+receive(void *instance, p2p_method_context *m)
 {
     dgc *self = instance;
     const p2p_vec q = self->base.out;
 
-    P2P_TRY(p2p_sent(m, self->base.up, q));
+    P2P_TRY(p2p_collective_own_message(m, self->base.up, q));
     p2p_map(P2P_MAP_CLEAR, self->e, (p2p_operands){ .x = p2p_view_of(q) });
     if (self->mask)
         p2p_map(P2P_MAP_CLEAR, self->momentum.m, (p2p_operands){ .x = p2p_view_of(q) });
@@ -63,7 +63,7 @@ receive(void *instance, p2p_context *m)
 
 /* The step size must suit the sparsity after the warm-up. */
 static double
-choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *unused)
+choose(void *instance, const p2p_run_info *at, const p2p_compressor_constants *unused)
 {
     const dgc *self = instance;
     const p2p_compressor_constants last = { .delta = (double)p2p_count_of(self->k, at->dim) / (double)at->dim };
@@ -93,7 +93,7 @@ spec_of_epoch(const dgc *self, size_t dim, int64_t epoch, char *spec)
 }
 
 static p2p_status
-start(void *instance, p2p_context *m)
+start(void *instance, p2p_method_context *m)
 {
     dgc *self = instance;
 
@@ -102,9 +102,9 @@ start(void *instance, p2p_context *m)
         self->others[i] = spec_of_epoch(self, m->setting->dim, i + 1, self->specs[i]);
     self->base.opening.others = self->others;
     m->clip /= sqrt((double)m->setting->nodes);
-    P2P_TRY(p2pi_open_up(&self->base, m, NULL, P2P_FORGET));
-    P2P_TRY(p2p_vector(m, "u", P2P_OWN, 0, &self->momentum.m));
-    return p2p_vector(m, "e", P2P_OWN, 0, &self->e);
+    P2P_TRY(p2pi_open_up(&self->base, m, NULL, P2P_MEMORY_NONE));
+    P2P_TRY(p2p_state_vector(m, "u", P2P_STATE_LOCAL, 0, &self->momentum.m));
+    return p2p_state_vector(m, "e", P2P_STATE_LOCAL, 0, &self->e);
 }
 
 /* ---- the tables */

@@ -17,7 +17,7 @@ typedef struct {
 } ef21_sgdm;
 
 static p2p_status
-average_compute(void *instance, p2p_context *m)
+average_compute(void *instance, p2p_method_context *m)
 {
     const ef21_sgdm *self = instance;
 
@@ -29,20 +29,20 @@ average_compute(void *instance, p2p_context *m)
 
 /* Returns the step size times L. The average lags by about 1 / eta rounds, and the reference by 1 / delta. */
 static double
-choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
+choose(void *instance, const p2p_run_info *at, const p2p_compressor_constants *c)
 {
     (void)at;
     return fmin(((ef21_sgdm *)instance)->eta, p2pi_delta(c) / 4);
 }
 
 static p2p_status
-average_start(void *instance, p2p_context *m)
+average_start(void *instance, p2p_method_context *m)
 {
     ef21_sgdm *self = instance;
 
     self->base.lam = self->base.nu = 1;
     self->base.dense = 1;
-    return p2p_vector(m, "momentum", P2P_OWN, 0, &self->v);
+    return p2p_state_vector(m, "momentum", P2P_STATE_LOCAL, 0, &self->v);
 }
 
 static const p2pi_source average = { .start = average_start, .compute = average_compute, .separable = true };

@@ -12,13 +12,13 @@
 
 /* Returns the number of 32-bit words in self->link, which holds one random tie-breaking bit per entry. */
 static size_t
-words_of(const p2p_context *m)
+words_of(const p2p_method_context *m)
 {
     return (m->setting->dim + 31) / 32;
 }
 
 static p2p_status
-majority_send(void *instance, p2p_context *m)
+majority_send(void *instance, p2p_method_context *m)
 {
     p2pi_compose *self = instance;
     p2p_random random = p2p_random_open(m->setting->seed, P2P_NODE_SHARED, m->round, P2P_STREAM_SHARED);
@@ -31,15 +31,17 @@ majority_send(void *instance, p2p_context *m)
 }
 
 static p2p_status
-votes_start(void *instance, p2p_context *m)
+votes_start(void *instance, p2p_method_context *m)
 {
     p2pi_compose *self = instance;
 
-    P2P_TRY(p2p_open(m, &self->up, &(p2p_collective_config){ .route = P2P_GATHER, .compressor = SIGNS }));
+    P2P_TRY(p2p_collective_open(m, &self->up,
+                                &(p2p_collective_config){ .route = P2P_ROUTE_GATHER, .compressor = SIGNS }));
     p2pi_normalises(m);
-    if ((self->link = p2p_alloc(m, words_of(m) * sizeof(uint32_t))) == NULL)
+    if ((self->link = p2p_method_alloc(m, words_of(m) * sizeof(uint32_t))) == NULL)
         return P2P_ENOMEM;
-    return p2p_open(m, &self->down, &(p2p_collective_config){ .route = P2P_BROADCAST, .compressor = SIGNS });
+    return p2p_collective_open(m, &self->down,
+                               &(p2p_collective_config){ .route = P2P_ROUTE_BROADCAST, .compressor = SIGNS });
 }
 
 const p2pi_compose_link p2pi_up_votes = { .start = votes_start, .send = p2pi_send_up, .receive = p2pi_receive_up };

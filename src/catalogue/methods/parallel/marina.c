@@ -23,28 +23,28 @@ typedef struct {
 /* ---- a round */
 
 static bool
-is_dense(const marina *self, const p2p_context *m)
+is_dense(const marina *self, const p2p_method_context *m)
 {
-    return m->round == 0 || p2p_coin(m, P2P_NODE_SHARED, 0, self->p);
+    return m->round == 0 || p2p_method_bernoulli(m, P2P_NODE_SHARED, 0, self->p);
 }
 
 static p2p_view
-difference_point(void *instance, p2p_context *m)
+difference_point(void *instance, p2p_method_context *m)
 {
     marina *self = instance;
 
     if (is_dense(self, m)) {
         m->draw = P2P_ALL_SAMPLES;
-        return m->pass == 0 ? p2p_nothing : p2pi_model(&self->base, m);
+        return m->pass == 0 ? P2P_NO_VECTOR : p2pi_model(&self->base, m);
     }
-    self->base.absent = self->part > 0 && !p2p_sample(m, (size_t)self->part, m->round);
+    self->base.absent = self->part > 0 && !p2p_method_sample_participants(m, (size_t)self->part, m->round);
     if (self->base.absent)
-        return p2p_nothing;
+        return P2P_NO_VECTOR;
     return m->pass == 0 ? p2p_view_of(self->before) : p2pi_model(&self->base, m);
 }
 
 static p2p_status
-difference_compute(void *instance, p2p_context *m)
+difference_compute(void *instance, p2p_method_context *m)
 {
     marina *self = instance;
 
@@ -58,21 +58,21 @@ difference_compute(void *instance, p2p_context *m)
 }
 
 static p2p_status
-difference_send(void *instance, p2p_context *m)
+difference_send(void *instance, p2p_method_context *m)
 {
     marina *self = instance;
 
     p2p_vec_copy(self->before, p2pi_model(&self->base, m));
-    return is_dense(self, m) ? p2p_send(m, self->base.up_dense, p2p_view_of(m->g)) : p2pi_send_up(self, m);
+    return is_dense(self, m) ? p2p_collective_send(m, self->base.up_dense, p2p_view_of(m->g)) : p2pi_send_up(self, m);
 }
 
 static p2p_status
-difference_receive(void *instance, p2p_context *m)
+difference_receive(void *instance, p2p_method_context *m)
 {
     marina *self = instance;
     const bool dense = is_dense(self, m);
 
-    P2P_TRY(p2p_receive(m, dense ? self->base.up_dense : self->base.up, self->base.out));
+    P2P_TRY(p2p_collective_receive(m, dense ? self->base.up_dense : self->base.up, self->base.out));
     if (!m->root)
         return P2P_OK;
     if (!dense)
@@ -89,7 +89,7 @@ difference_receive(void *instance, p2p_context *m)
  * its node.
  */
 static double
-choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
+choose(void *instance, const p2p_run_info *at, const p2p_compressor_constants *c)
 {
     marina *self = instance;
     double variance = p2pi_omega(c), p = p2pi_payload_share(at, c), senders = (double)at->nodes;
@@ -113,18 +113,18 @@ choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
 /* ---- start */
 
 static p2p_status
-difference_start(void *instance, p2p_context *m)
+difference_start(void *instance, p2p_method_context *m)
 {
     marina *self = instance;
 
     self->base.gradients = 2;
     P2P_TRY(p2pi_need_gradients(m));
     P2P_TRY(p2pi_check_part(m, self->part));
-    P2P_TRY(p2p_open(m, &self->base.up, P2PI_GATHER(NULL)));
-    P2P_TRY(p2p_open(m, &self->base.up_dense, P2PI_GATHER("identity")));
-    P2P_TRY(p2p_vector(m, "G", P2P_COMMON, 0, &self->G));
-    P2P_TRY(p2p_vector(m, "before", P2P_COMMON, 0, &self->before));
-    return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->g_before);
+    P2P_TRY(p2p_collective_open(m, &self->base.up, P2PI_GATHER(NULL)));
+    P2P_TRY(p2p_collective_open(m, &self->base.up_dense, P2PI_GATHER("identity")));
+    P2P_TRY(p2p_state_vector(m, "G", P2P_STATE_REPLICATED, 0, &self->G));
+    P2P_TRY(p2p_state_vector(m, "before", P2P_STATE_REPLICATED, 0, &self->before));
+    return p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 0, &self->g_before);
 }
 
 /* ---- the tables */
@@ -144,7 +144,7 @@ static const p2p_option partial_options[] = {
 
 #define ROW(id, name, help, options, words, variant_)                                                                \
     P2PI_ROW(id, marina, name, help, "arXiv:2102.07845", options, P2P_METHOD_EXACT, NULL, .source = &source,         \
-             .up = &uplink, .down = &p2pi_down_model, P2PI_NEEDS(P2P_UNBIASED, words), .choose = choose,             \
+             .up = &uplink, .down = &p2pi_down_model, P2PI_NEEDS(P2P_COMPRESSOR_UNBIASED, words), .choose = choose,  \
              .variant = variant_)
 
 ROW(marina, "marina", "MARINA: compressed differences of successive gradients; exact", options, "unbiased", FULL);

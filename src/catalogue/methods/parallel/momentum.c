@@ -12,7 +12,7 @@
 #include "catalogue/methods/parallel/sources.h"
 
 static p2p_status
-momentum_compute(void *instance, p2p_context *m)
+momentum_compute(void *instance, p2p_method_context *m)
 {
     const p2pi_momentum *self = instance;
 
@@ -22,11 +22,11 @@ momentum_compute(void *instance, p2p_context *m)
 }
 
 static p2p_status
-momentum_start(void *instance, p2p_context *m)
+momentum_start(void *instance, p2p_method_context *m)
 {
     p2pi_momentum *self = instance;
 
-    return p2p_vector(m, "momentum", P2P_OWN, 0, &self->m);
+    return p2p_state_vector(m, "momentum", P2P_STATE_LOCAL, 0, &self->m);
 }
 
 const p2pi_source p2pi_source_momentum = { .start = momentum_start, .compute = momentum_compute, .separable = true };
@@ -34,25 +34,25 @@ const p2pi_source p2pi_source_momentum = { .start = momentum_start, .compute = m
 /* ---- global and local momentum */
 
 static p2p_status
-detached_start(p2pi_momentum *self, p2p_context *m)
+detached_start(p2pi_momentum *self, p2p_method_context *m)
 {
-    return self->lambda > 0 ? p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->point) : P2P_OK;
+    return self->lambda > 0 ? p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 0, &self->point) : P2P_OK;
 }
 
 static p2p_view
-detached_point(void *instance, p2p_context *m)
+detached_point(void *instance, p2p_method_context *m)
 {
     const p2pi_momentum *self = instance;
     const p2p_view x = p2pi_model(&self->base, m);
 
-    if (!(self->lambda > 0) || self->base.opening.memory != P2P_ERROR)
+    if (!(self->lambda > 0) || self->base.opening.memory != P2P_MEMORY_ERROR_FEEDBACK)
         return x;
-    p2p_vec_combine(self->point, 1, x, -self->lambda, p2p_remembered(m, self->base.up));
+    p2p_vec_combine(self->point, 1, x, -self->lambda, p2p_collective_memory(m, self->base.up));
     return p2p_view_of(self->point);
 }
 
 static p2p_status
-global_compute(void *instance, p2p_context *m)
+global_compute(void *instance, p2p_method_context *m)
 {
     const p2pi_momentum *self = instance;
 
@@ -62,7 +62,7 @@ global_compute(void *instance, p2p_context *m)
 }
 
 static p2p_status
-local_compute(void *instance, p2p_context *m)
+local_compute(void *instance, p2p_method_context *m)
 {
     const p2pi_momentum *self = instance;
 
@@ -73,7 +73,7 @@ local_compute(void *instance, p2p_context *m)
 }
 
 static p2p_status
-subtract(void *instance, p2p_context *m)
+subtract(void *instance, p2p_method_context *m)
 {
     const p2pi_momentum *self = instance;
 
@@ -88,7 +88,7 @@ subtract(void *instance, p2p_context *m)
  * delta rounds. That factor is omitted if L is unknown, since the step size is then only a guess.
  */
 double
-p2pi_choose_momentum(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
+p2pi_choose_momentum(void *instance, const p2p_run_info *at, const p2p_compressor_constants *c)
 {
     p2pi_momentum *self = instance;
 
@@ -97,16 +97,16 @@ p2pi_choose_momentum(void *instance, const p2p_setting *at, const p2p_compressor
 }
 
 static p2p_status
-global_start(void *instance, p2p_context *m)
+global_start(void *instance, p2p_method_context *m)
 {
     p2pi_momentum *self = instance;
 
-    P2P_TRY(p2pi_copy_of_x(m, "before", P2P_COMMON, &self->before));
+    P2P_TRY(p2pi_copy_of_x(m, "before", P2P_STATE_REPLICATED, &self->before));
     return detached_start(self, m);
 }
 
 static p2p_status
-local_start(void *instance, p2p_context *m)
+local_start(void *instance, p2p_method_context *m)
 {
     P2P_TRY(momentum_start(instance, m));
     return detached_start(instance, m);
@@ -128,20 +128,20 @@ const p2pi_source p2pi_source_local_momentum = { .start = local_start,
 /* ---- def-a: w is the common model, and x = w - e. The mean of all x has no compression error. */
 
 static p2p_status
-corrected_step(void *instance, p2p_context *m)
+corrected_step(void *instance, p2p_method_context *m)
 {
     const p2pi_momentum *self = instance;
 
     p2p_vec_axpy(self->base.w, -1, p2p_view_of(self->base.out));
-    p2p_vec_sub(m->x, p2p_view_of(self->base.w), p2p_remembered(m, self->base.up));
+    p2p_vec_sub(m->x, p2p_view_of(self->base.w), p2p_collective_memory(m, self->base.up));
     return P2P_OK;
 }
 
 static p2p_status
-corrected_start(void *instance, p2p_context *m)
+corrected_start(void *instance, p2p_method_context *m)
 {
     P2P_TRY(local_start(instance, m));
-    return p2pi_copy_of_x(m, "before", P2P_COMMON, &((p2pi_compose *)instance)->w);
+    return p2pi_copy_of_x(m, "before", P2P_STATE_REPLICATED, &((p2pi_compose *)instance)->w);
 }
 
 static const p2pi_source corrected = { .start = corrected_start,
@@ -164,8 +164,8 @@ static const p2p_option gmc_options[] = { OPTIONS("0", "topk:k=1%") };
 static const p2p_option detached_options[] = { OPTIONS("0.3", "randk:k=1%,shared=1,scale=0") };
 
 #define ROW(id, name, help, paper, options, source_)                                                                 \
-    P2PI_ROW(id, p2pi_momentum, name, help, paper, options, 0, "auto", .source = source_, P2PI_AVERAGE(P2P_ERROR),   \
-             .choose = p2pi_choose_momentum)
+    P2PI_ROW(id, p2pi_momentum, name, help, paper, options, 0, "auto", .source = source_,                            \
+             P2PI_AVERAGE(P2P_MEMORY_ERROR_FEEDBACK), .choose = p2pi_choose_momentum)
 
 ROW(gmc, "gmc", "GMC: sparse messages with global momentum", "arXiv:1905.12948", gmc_options,
     &p2pi_source_global_momentum);

@@ -37,15 +37,15 @@ typedef struct {
 
 /* Send v + e and update e. v is overwritten. */
 static p2p_status
-send_passes(neolithic *self, p2p_context *m, const pass_chain *d, p2p_vec v)
+send_passes(neolithic *self, p2p_method_context *m, const pass_chain *d, p2p_vec v)
 {
     p2p_vec_axpy(v, 1, p2p_view_of(d->e));
     if (d->biased)
         p2p_vec_copy(d->e, p2p_view_of(v));
     p2p_vec_zero(self->sum);
     for (int64_t r = 0; r < self->passes; r++) {
-        P2P_TRY(p2p_send(m, d->pass[r], p2p_view_of(v)));
-        P2P_TRY(p2p_sent(m, d->pass[r], self->q));
+        P2P_TRY(p2p_collective_send(m, d->pass[r], p2p_view_of(v)));
+        P2P_TRY(p2p_collective_own_message(m, d->pass[r], self->q));
         p2p_vec_axpy(v, -d->pass_factor, p2p_view_of(self->q));
         p2p_vec_axpy(self->sum, 1, p2p_view_of(self->q));
     }
@@ -56,18 +56,18 @@ send_passes(neolithic *self, p2p_context *m, const pass_chain *d, p2p_vec v)
 
 /* out = factor times the sum of the passes. */
 static p2p_status
-receive_passes(neolithic *self, p2p_context *m, const pass_chain *d, double factor)
+receive_passes(neolithic *self, p2p_method_context *m, const pass_chain *d, double factor)
 {
     p2p_vec_zero(self->base.out);
     for (int64_t r = 0; r < self->passes; r++) {
-        P2P_TRY(p2p_receive(m, d->pass[r], self->q));
+        P2P_TRY(p2p_collective_receive(m, d->pass[r], self->q));
         p2p_vec_axpy(self->base.out, factor, p2p_view_of(self->q));
     }
     return P2P_OK;
 }
 
 static p2p_status
-send_up(void *instance, p2p_context *m)
+send_up(void *instance, p2p_method_context *m)
 {
     neolithic *self = instance;
 
@@ -75,7 +75,7 @@ send_up(void *instance, p2p_context *m)
 }
 
 static p2p_status
-receive_up(void *instance, p2p_context *m)
+receive_up(void *instance, p2p_method_context *m)
 {
     neolithic *self = instance;
 
@@ -83,20 +83,20 @@ receive_up(void *instance, p2p_context *m)
 }
 
 static p2p_status
-send_down(void *instance, p2p_context *m)
+send_down(void *instance, p2p_method_context *m)
 {
     neolithic *self = instance;
 
     if (m->root)
         return send_passes(self, m, &self->down, self->base.out);
     for (int64_t r = 0; r < self->passes; r++)
-        P2P_TRY(p2p_send(m, self->down.pass[r], p2p_nothing));
+        P2P_TRY(p2p_collective_send(m, self->down.pass[r], P2P_NO_VECTOR));
     return P2P_OK;
 }
 
 /* Completes the downlink and takes the Nesterov step: x' = y - step q, y = x' + momentum (x' - x). */
 static p2p_status
-receive_down(void *instance, p2p_context *m)
+receive_down(void *instance, p2p_method_context *m)
 {
     neolithic *self = instance;
     const p2p_vec y = self->base.w, next = self->q;
@@ -112,7 +112,7 @@ receive_down(void *instance, p2p_context *m)
 
 /* Set Nesterov's momentum for a strongly convex f, and return the step size times L. */
 static double
-choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
+choose(void *instance, const p2p_run_info *at, const p2p_compressor_constants *c)
 {
     neolithic *self = instance;
     const double s = sqrt(p2pi_step_ahead(&self->base, at, 0.25) * at->convexity);
@@ -125,35 +125,35 @@ choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
 /* ---- start */
 
 static p2p_status
-open_passes(pass_chain *d, p2p_context *m, p2p_collective_config config, int64_t passes)
+open_passes(pass_chain *d, p2p_method_context *m, p2p_collective_config config, int64_t passes)
 {
     const p2p_compressor_constants *c;
     double omega;
 
-    P2P_TRY(p2p_constants(m, config.compressor, 0, &c, NULL));
-    d->biased = !(c->traits & P2P_UNBIASED);
+    P2P_TRY(p2p_method_compressor_constants(m, config.compressor, 0, &c, NULL));
+    d->biased = !(c->traits & P2P_COMPRESSOR_UNBIASED);
     omega = d->biased ? 0 : p2pi_omega(c);
     d->pass_factor = 1 / (1 + omega);
     d->sum_factor = omega > 0 ? d->pass_factor / (1 - pow(omega / (1 + omega), (double)passes)) : 1;
     for (config.stream = 1; config.stream <= passes; config.stream++)
-        P2P_TRY(p2p_open(m, &d->pass[config.stream - 1], &config));
+        P2P_TRY(p2p_collective_open(m, &d->pass[config.stream - 1], &config));
     return P2P_OK;
 }
 
 static p2p_status
-open_links(void *instance, p2p_context *m)
+open_links(void *instance, p2p_method_context *m)
 {
     neolithic *self = instance;
-    const p2p_collective_config up = { .route = P2P_GATHER };
-    const p2p_collective_config down = { .route = P2P_BROADCAST, .compressor = p2pi_down_spec(&self->base, m) };
+    const p2p_collective_config up = { .route = P2P_ROUTE_GATHER };
+    const p2p_collective_config down = { .route = P2P_ROUTE_BROADCAST, .compressor = p2pi_down_spec(&self->base, m) };
 
     P2P_TRY(open_passes(&self->up, m, up, self->passes));
     P2P_TRY(open_passes(&self->down, m, down, self->passes));
-    P2P_TRY(p2p_vector(m, "e", P2P_OWN, 0, &self->up.e));
-    P2P_TRY(p2p_vector(m, "e-down", P2P_COMMON, 0, &self->down.e));
-    P2P_TRY(p2pi_copy_of_x(m, "y", P2P_COMMON, &self->base.w));
-    P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->q));
-    return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->sum);
+    P2P_TRY(p2p_state_vector(m, "e", P2P_STATE_LOCAL, 0, &self->up.e));
+    P2P_TRY(p2p_state_vector(m, "e-down", P2P_STATE_REPLICATED, 0, &self->down.e));
+    P2P_TRY(p2pi_copy_of_x(m, "y", P2P_STATE_REPLICATED, &self->base.w));
+    P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 0, &self->q));
+    return p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 0, &self->sum);
 }
 
 /* ---- the tables */
@@ -169,4 +169,5 @@ static const p2p_option neolithic_options[] = {
 P2PI_ROW(neolithic, neolithic, "neolithic",
          "NEOLITHIC: Nesterov's method with repeated compression in both directions", "arXiv:2206.03665",
          neolithic_options, 0, NULL, .up = &uplink, .down = &downlink,
-         P2PI_NEEDS(P2P_UNBIASED | P2P_CONTRACTIVE, "unbiased or contractive"), .choose = choose);
+         P2PI_NEEDS(P2P_COMPRESSOR_UNBIASED | P2P_COMPRESSOR_CONTRACTIVE, "unbiased or contractive"),
+         .choose = choose);

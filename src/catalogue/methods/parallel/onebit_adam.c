@@ -21,7 +21,7 @@ typedef struct {
 /* ---- a round */
 
 static p2p_status
-add_momentum(void *instance, p2p_context *m)
+add_momentum(void *instance, p2p_method_context *m)
 {
     onebit_adam *self = instance;
 
@@ -34,7 +34,7 @@ add_momentum(void *instance, p2p_context *m)
  * round after it applies the lower bound to v.
  */
 static p2p_status
-update(void *instance, p2p_context *m)
+update(void *instance, p2p_method_context *m)
 {
     onebit_adam *self = instance;
     const p2p_view v = p2p_view_of(self->v), out = p2p_view_of(self->base.out);
@@ -54,13 +54,13 @@ update(void *instance, p2p_context *m)
 /* ---- start */
 
 static p2p_status
-start_moments(void *instance, p2p_context *m)
+start_moments(void *instance, p2p_method_context *m)
 {
     onebit_adam *self = instance;
 
-    P2P_TRY(p2p_vector(m, "m", P2P_COMMON, 0, &self->m));
+    P2P_TRY(p2p_state_vector(m, "m", P2P_STATE_REPLICATED, 0, &self->m));
     p2pi_normalises(m);
-    return p2p_vector(m, "v", P2P_COMMON, 0, &self->v);
+    return p2p_state_vector(m, "v", P2P_STATE_REPLICATED, 0, &self->v);
 }
 
 /* ---- the tables */
@@ -84,4 +84,4 @@ static const p2p_option onebit_adam_options[] = {
 
 P2PI_ROW(onebit_adam, onebit_adam, "onebit-adam", "1-bit Adam: compressed momentum with a frozen second moment",
          "arXiv:2102.02888", onebit_adam_options, 0, "auto", .source = &common_momentum, .up = &p2pi_up_mean,
-         .down = &p2pi_down_direction, .memory = P2P_ERROR);
+         .down = &p2pi_down_direction, .memory = P2P_MEMORY_ERROR_FEEDBACK);

@@ -21,14 +21,14 @@ typedef struct {
 /* ---- a round */
 
 static p2p_status
-send_signs(void *instance, p2p_context *m)
+send_signs(void *instance, p2p_method_context *m)
 {
     p2p_map(P2P_MAP_SIGN, m->g, (p2p_operands){ 0 });
     return p2pi_send_up(instance, m);
 }
 
 static p2p_status
-receive_signs(void *instance, p2p_context *m)
+receive_signs(void *instance, p2p_method_context *m)
 {
     p2pi_compose *base = instance;
     p2p_status st = p2pi_receive_up(base, m);
@@ -40,22 +40,22 @@ receive_signs(void *instance, p2p_context *m)
 /* ---- start */
 
 static p2p_status
-start(void *instance, p2p_context *m)
+start(void *instance, p2p_method_context *m)
 {
     noisy *self = instance;
     p2pi_compose *base = instance;
 
     if (self->rank > 0)
         snprintf(base->up_spec.s, P2P_TEXT_MAX, "acpsgd:rank=%d,first=q,memory=own", (int)self->rank);
-    base->opening = (p2p_collective_config){ .route = P2P_ALL_REDUCE,
+    base->opening = (p2p_collective_config){ .route = P2P_ROUTE_ALL_REDUCE,
                                              .compressor = self->rank > 0 ? base->up_spec.s : "identity",
-                                             .flags = P2P_SUMMED | P2P_BY_LAYERS,
+                                             .flags = P2P_COLLECTIVE_SUMMED | P2P_COLLECTIVE_BY_LAYERS,
                                              .power = &self->power };
-    return p2p_open(m, &base->up, &base->opening);
+    return p2p_collective_open(m, &base->up, &base->opening);
 }
 
 static p2p_status
-start_signs(void *instance, p2p_context *m)
+start_signs(void *instance, p2p_method_context *m)
 {
     p2pi_normalises(m);
     return start(instance, m);

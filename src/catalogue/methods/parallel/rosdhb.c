@@ -22,7 +22,7 @@ typedef struct {
 /* ---- a round */
 
 static p2p_status
-masked_send(void *instance, p2p_context *m)
+masked_send(void *instance, p2p_method_context *m)
 {
     rosdhb *self = instance;
     p2p_random draw = p2p_random_open(m->setting->seed, 0, m->round, P2P_STREAM_SHARED);
@@ -30,18 +30,18 @@ masked_send(void *instance, p2p_context *m)
     p2p_random_permutation(&draw, m->setting->dim, self->order);
     for (size_t i = 0; i < self->kept.dim; i++)
         p2p_vec_set(self->kept, i, p2p_vec_get(p2p_view_of(m->g), self->order[i]));
-    return p2p_send(m, self->base.up, p2p_view_of(self->kept));
+    return p2p_collective_send(m, self->base.up, p2p_view_of(self->kept));
 }
 
 /* A worker updates its own momentum, too, because the root gets it from there after a failure. */
 static p2p_status
-masked_receive(void *instance, p2p_context *m)
+masked_receive(void *instance, p2p_method_context *m)
 {
     rosdhb *self = instance;
     const double weight = (1 - self->momentum) * ((double)m->setting->dim / (double)self->kept.dim);
     p2p_heard from;
 
-    for (size_t n = 0; p2p_hear_one(m, self->base.up, n, &from); n++) {
+    for (size_t n = 0; p2p_collective_message(m, self->base.up, n, &from); n++) {
         p2p_vec_scale(from.stored, self->momentum);
         for (size_t i = 0; i < from.v.dim; i++) {
             const size_t j = self->order[i];
@@ -56,7 +56,7 @@ masked_receive(void *instance, p2p_context *m)
 
 /* Returns the step size times L, which is the fraction of entries sent. */
 static double
-choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
+choose(void *instance, const p2p_run_info *at, const p2p_compressor_constants *c)
 {
     const rosdhb *self = instance;
 
@@ -67,16 +67,17 @@ choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
 /* ---- start */
 
 static p2p_status
-masked_start(void *instance, p2p_context *m)
+masked_start(void *instance, p2p_method_context *m)
 {
     rosdhb *self = instance;
     const size_t k = p2p_count_of(self->k, m->setting->dim);
 
-    P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, k, &self->kept));
-    if ((self->order = p2p_alloc(m, m->setting->dim * sizeof *self->order)) == NULL)
+    P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, k, &self->kept));
+    if ((self->order = p2p_method_alloc(m, m->setting->dim * sizeof *self->order)) == NULL)
         return P2P_ENOMEM;
-    return p2p_open(m, &self->base.up,
-                    P2PI_GATHER("identity", .name = "m", .memory = P2P_STORED, .dim = k, .flags = P2P_BY_RULE));
+    return p2p_collective_open(m, &self->base.up,
+                               P2PI_GATHER("identity", .name = "m", .memory = P2P_MEMORY_PER_NODE, .dim = k,
+                                           .flags = P2P_COLLECTIVE_AGGREGATED));
 }
 
 /* ---- the tables */

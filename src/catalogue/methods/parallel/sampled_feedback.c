@@ -41,7 +41,7 @@ sample_at(const sampled *self, double u)
 }
 
 static p2p_view
-importance_point(void *instance, p2p_context *m)
+importance_point(void *instance, p2p_method_context *m)
 {
     sampled *self = instance;
     double u;
@@ -59,7 +59,7 @@ importance_point(void *instance, p2p_context *m)
 
 /* Averages the sampled gradients with the weights 1 / (m p_j), which keep the estimate unbiased. */
 static p2p_status
-importance_compute(void *instance, p2p_context *m)
+importance_compute(void *instance, p2p_method_context *m)
 {
     const sampled *self = instance;
     const size_t j = self->drawn;
@@ -73,26 +73,26 @@ importance_compute(void *instance, p2p_context *m)
 
 /* Stores the cumulative sums of the L_j for sampling, and agrees on the largest mean L_j among the nodes. */
 static p2p_status
-importance_start(void *instance, p2p_context *m)
+importance_start(void *instance, p2p_method_context *m)
 {
     sampled *self = instance;
 
     if ((self->base.gradients = m->setting->batch) == 0)
         return p2p_fail(P2P_EINVAL, "method \"%s\": sampling=importance: expected a batch", m->setting->method);
     self->samples = p2p_problem_samples(m->problem);
-    if ((self->sums = p2p_alloc(m, self->samples * sizeof *self->sums)) == NULL)
+    if ((self->sums = p2p_method_alloc(m, self->samples * sizeof *self->sums)) == NULL)
         return P2P_ENOMEM;
     P2P_TRY(p2p_problem_sample_smoothness(m->problem, self->sums));
-    P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->v));
+    P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 0, &self->v));
     for (size_t j = 1; j < self->samples; j++)
         self->sums[j] += self->sums[j - 1];
     self->curvature = self->sums[self->samples - 1] / (double)self->samples;
-    return p2p_agree_max(m, &self->curvature);
+    return p2p_method_agree_max(m, &self->curvature);
 }
 
 /* Rescales an automatic step size from 1 / L to 1 / (mean L_j). */
 static p2p_status
-importance_agreed(void *instance, p2p_context *m)
+importance_agreed(void *instance, p2p_method_context *m)
 {
     sampled *self = instance;
 
@@ -116,14 +116,14 @@ typedef struct {
 enum { FIRST_W, AT_W, AT_X, NEXT_W, PASSES };
 
 static bool
-moves_w(const loopless *self, const p2p_context *m)
+moves_w(const loopless *self, const p2p_method_context *m)
 {
     return (m->pass == FIRST_W && m->round == 0) ||
-           (m->pass == NEXT_W && p2p_coin(m, (uint32_t)m->setting->rank, 0, self->p));
+           (m->pass == NEXT_W && p2p_method_bernoulli(m, (uint32_t)m->setting->rank, 0, self->p));
 }
 
 static p2p_view
-loopless_point(void *instance, p2p_context *m)
+loopless_point(void *instance, p2p_method_context *m)
 {
     const loopless *self = instance;
 
@@ -131,13 +131,13 @@ loopless_point(void *instance, p2p_context *m)
         m->draw = P2P_ALL_SAMPLES;
         p2p_vec_copy(self->w, p2pi_model(&self->base, m));
     } else if (m->pass != AT_W) {
-        return m->pass == AT_X ? p2pi_model(&self->base, m) : p2p_nothing;
+        return m->pass == AT_X ? p2pi_model(&self->base, m) : P2P_NO_VECTOR;
     }
     return p2p_view_of(self->w);
 }
 
 static p2p_status
-loopless_compute(void *instance, p2p_context *m)
+loopless_compute(void *instance, p2p_method_context *m)
 {
     const loopless *self = instance;
 
@@ -153,7 +153,7 @@ loopless_compute(void *instance, p2p_context *m)
 }
 
 static p2p_status
-loopless_start(void *instance, p2p_context *m)
+loopless_start(void *instance, p2p_method_context *m)
 {
     loopless *self = instance;
     const size_t samples = p2p_problem_samples(m->problem);
@@ -162,9 +162,9 @@ loopless_start(void *instance, p2p_context *m)
     self->base.gradients = PASSES;
     p2pi_if_auto(&self->p, samples > 0 ? 1 / (double)samples : 1);
     P2P_TRY(p2pi_need_gradients(m));
-    P2P_TRY(p2p_vector(m, name, P2P_OWN, 0, &self->w));
-    P2P_TRY(p2p_vector(m, "own", P2P_OWN, 0, &self->g_w));
-    return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->v);
+    P2P_TRY(p2p_state_vector(m, name, P2P_STATE_LOCAL, 0, &self->w));
+    P2P_TRY(p2p_state_vector(m, "own", P2P_STATE_LOCAL, 0, &self->g_w));
+    return p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 0, &self->v);
 }
 
 static const p2pi_source svrg = { .start = loopless_start, .point = loopless_point, .compute = loopless_compute };
@@ -172,7 +172,7 @@ static const p2pi_source svrg = { .start = loopless_start, .point = loopless_poi
 /* ---- rows */
 
 static double
-choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
+choose(void *instance, const p2p_run_info *at, const p2p_compressor_constants *c)
 {
     const p2pi_compose *self = instance;
 
@@ -191,11 +191,11 @@ static const p2p_option svrg_options[] = { P2PI_STEP,
                                            P2PI_DOWN_MODE, P2PI_END };
 
 #define FEEDBACK                                                                                                     \
-    .up = &p2pi_up_mean, .down = &p2pi_down_model, .memory = P2P_ERROR, .choose = choose,                            \
-    P2PI_NEEDS(P2P_ABSOLUTE | P2P_CONTRACTIVE, "contractive or of bounded absolute error")
+    .up = &p2pi_up_mean, .down = &p2pi_down_model, .memory = P2P_MEMORY_ERROR_FEEDBACK, .choose = choose,            \
+    P2PI_NEEDS(P2P_COMPRESSOR_ABSOLUTE | P2P_COMPRESSOR_CONTRACTIVE, "contractive or of bounded absolute error")
 
 static p2p_status
-ec_sgd_start(void *instance, p2p_context *m)
+ec_sgd_start(void *instance, p2p_method_context *m)
 {
     sampled *self = instance;
     const p2pi_row row = { .options = sgd_options, .source = self->importance ? &importance : NULL, FEEDBACK };

@@ -42,7 +42,7 @@ typedef struct {
 /* ---- a round */
 
 static void
-compute_p(sketched *self, const p2p_context *m)
+compute_p(sketched *self, const p2p_method_context *m)
 {
     if (self->averaging == GRADIENT) {
         const double ratio = self->before > 0 && m->step > 0 ? self->before / m->step : 1;
@@ -60,37 +60,37 @@ compute_p(sketched *self, const p2p_context *m)
 }
 
 static p2p_status
-send_sketches(void *instance, p2p_context *m)
+send_sketches(void *instance, p2p_method_context *m)
 {
     sketched *self = instance;
 
     if (self->cols > 0) {
         compute_p(self, m);
-        P2P_TRY(p2p_send(m, self->of_p, p2p_view_of(self->p)));
+        P2P_TRY(p2p_collective_send(m, self->of_p, p2p_view_of(self->p)));
     }
     if (self->of_g == NULL)
         return P2P_OK;
-    return p2p_send(m, self->of_g, p2p_view_of(m->g));
+    return p2p_collective_send(m, self->of_g, p2p_view_of(m->g));
 }
 
 static p2p_status
-send_values(void *instance, p2p_context *m)
+send_values(void *instance, p2p_method_context *m)
 {
     sketched *self = instance;
 
     for (size_t i = 0; i < self->values.dim; i++)
         p2p_vec_set(self->values, i, p2p_vec_get(p2p_view_of(self->p), self->chosen[i]));
-    return self->cols > 0 ? p2p_send(m, self->of_values, p2p_view_of(self->values)) : P2P_OK;
+    return self->cols > 0 ? p2p_collective_send(m, self->of_values, p2p_view_of(self->values)) : P2P_OK;
 }
 
 /* Updates x on the chosen entries I, and keeps the other entries of p as the error e. */
 static p2p_status
-update(void *instance, p2p_context *m)
+update(void *instance, p2p_method_context *m)
 {
     sketched *self = instance;
 
     if (self->cols > 0)
-        P2P_TRY(p2p_receive(m, self->of_values, self->values));
+        P2P_TRY(p2p_collective_receive(m, self->of_values, self->values));
     p2p_vec_copy(self->e, p2p_view_of(self->p));
     for (size_t i = 0; i < self->values.dim; i++) {
         const size_t j = self->chosen[i];
@@ -119,14 +119,14 @@ automatic_columns(const sketched *self, size_t d, size_t k)
 }
 
 static p2p_status
-choose_entries(void *instance, p2p_context *m)
+choose_entries(void *instance, p2p_method_context *m)
 {
     sketched *self = instance;
 
     if (self->cols > 0)
-        P2P_TRY(p2p_receive(m, self->of_p, self->score));
+        P2P_TRY(p2p_collective_receive(m, self->of_p, self->score));
     if (self->of_g != NULL)
-        P2P_TRY(p2p_receive(m, self->of_g, m->g));
+        P2P_TRY(p2p_collective_receive(m, self->of_g, m->g));
     if (self->cols == 0) {
         compute_p(self, m);
         p2p_vec_copy(self->score, p2p_view_of(self->p));
@@ -145,16 +145,17 @@ choose_entries(void *instance, p2p_context *m)
 
 /* Both sketches have the same hash functions. */
 static p2p_status
-open_sums(sketched *self, p2p_context *m, size_t k)
+open_sums(sketched *self, p2p_method_context *m, size_t k)
 {
     char spec[96];
 
     if (self->cols == 0) {
         if (m->setting->rank == 0)
-            p2p_warn(m,
-                     "method \"sketched-ams\": sketching would not save traffic for %zu of %zu entries, so gradients "
-                     "are sent without compression; set cols to use sketches",
-                     k, m->setting->dim);
+            p2p_method_warn(
+                m,
+                "method \"sketched-ams\": sketching would not save traffic for %zu of %zu entries, so gradients "
+                "are sent without compression; set cols to use sketches",
+                k, m->setting->dim);
         return p2pi_open_sum(m, &self->of_g, "identity", 0, 0);
     }
     snprintf(spec, sizeof spec, "sketch:rows=%d,cols=%zu,k=%s", (int)self->rows, (size_t)self->cols,
@@ -166,7 +167,7 @@ open_sums(sketched *self, p2p_context *m, size_t k)
 }
 
 static p2p_status
-sketched_start(void *instance, p2p_context *m)
+sketched_start(void *instance, p2p_method_context *m)
 {
     sketched *self = instance;
     const size_t k = p2p_count_of(self->k, m->setting->dim);
@@ -175,19 +176,19 @@ sketched_start(void *instance, p2p_context *m)
     p2pi_normalises(m);
     if (self->cols == 0)
         self->cols = automatic_columns(self, m->setting->dim, k);
-    keeping = self->cols > 0 ? P2P_OWN : P2P_COMMON;
-    P2P_TRY(p2p_vector(m, "m", keeping, 0, &self->m));
-    P2P_TRY(p2p_vector(m, "v", P2P_COMMON, 0, &self->v));
-    P2P_TRY(p2p_vector(m, "top", P2P_COMMON, 0, &self->top));
-    P2P_TRY(p2p_vector(m, "e", keeping, 0, &self->e));
-    P2P_TRY(p2p_number(m, "before", keeping, &self->before));
-    P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->p));
-    P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->score));
-    P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, k, &self->values));
+    keeping = self->cols > 0 ? P2P_STATE_LOCAL : P2P_STATE_REPLICATED;
+    P2P_TRY(p2p_state_vector(m, "m", keeping, 0, &self->m));
+    P2P_TRY(p2p_state_vector(m, "v", P2P_STATE_REPLICATED, 0, &self->v));
+    P2P_TRY(p2p_state_vector(m, "top", P2P_STATE_REPLICATED, 0, &self->top));
+    P2P_TRY(p2p_state_vector(m, "e", keeping, 0, &self->e));
+    P2P_TRY(p2p_state_scalar(m, "before", keeping, &self->before));
+    P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 0, &self->p));
+    P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 0, &self->score));
+    P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, k, &self->values));
     p2p_vec_fill(self->v, self->eps);
     p2p_vec_fill(self->top, self->eps);
-    self->chosen = p2p_alloc(m, k * sizeof *self->chosen);
-    self->work = p2p_alloc(m, p2p_largest_work(m->setting->dim));
+    self->chosen = p2p_method_alloc(m, k * sizeof *self->chosen);
+    self->work = p2p_method_alloc(m, p2p_largest_work(m->setting->dim));
     return self->chosen != NULL && self->work != NULL ? open_sums(self, m, k) : P2P_ENOMEM;
 }
 

@@ -16,6 +16,7 @@
 #include "catalogue/methods/parallel/smoothness_aware.h"
 #include "core/method/matrices.h"
 
+#include <p2popt/unstable/method_details.h>
 #include <stdlib.h>
 
 enum { DIM_MAX = 1024 };
@@ -36,22 +37,22 @@ dominate(size_t d, double *matrix)
 }
 
 static p2p_status
-agree_on_error(p2pi_aware *self, p2p_context *m, const double *diagonal, double largest)
+agree_on_error(p2pi_aware *self, p2p_method_context *m, const double *diagonal, double largest)
 {
-    const p2p_shape shape = { .dim = m->setting->dim, .type = m->setting->type, .nodes = m->setting->nodes };
+    const p2p_vector_shape shape = { .dim = m->setting->dim, .type = m->setting->type, .nodes = m->setting->nodes };
     p2p_compressor *compressor;
 
     P2P_TRY(p2p_compressor_new(&compressor, p2pi_up_spec(&self->base, m), &shape));
     self->excess = p2p_compressor_weighted_error(compressor, diagonal, largest, &self->omega);
     self->traits = p2p_compressor_constants_of(compressor)->traits;
     p2p_compressor_destroy(&compressor);
-    P2P_TRY(p2p_agree_max(m, &self->excess));
-    return p2p_agree_max(m, &self->omega);
+    P2P_TRY(p2p_method_agree_max(m, &self->excess));
+    return p2p_method_agree_max(m, &self->omega);
 }
 
 /* matrix has space for four matrices and a vector. */
 static p2p_status
-start_in_basis(p2pi_aware *self, p2p_context *m, const p2pi_row *row, double *matrix)
+start_in_basis(p2pi_aware *self, p2p_method_context *m, const p2pi_row *row, double *matrix)
 {
     const size_t d = m->setting->dim, square = d * d;
     double *root = matrix + 2 * square, *inverse = root + square, *diagonal = inverse + square, largest;
@@ -72,7 +73,7 @@ start_in_basis(p2pi_aware *self, p2p_context *m, const p2pi_row *row, double *ma
 }
 
 p2p_status
-p2pi_aware_start(p2pi_aware *self, p2p_context *m, const p2pi_row *row)
+p2pi_aware_start(p2pi_aware *self, p2p_method_context *m, const p2pi_row *row)
 {
     const size_t d = m->setting->dim, bytes = (4 * d * d + d) * sizeof(double);
     p2p_status st;
@@ -93,7 +94,7 @@ p2pi_aware_start(p2pi_aware *self, p2p_context *m, const p2pi_row *row)
  * Once the nodes have agreed on S (`excess`) and omega, restores the user's step and lam, and resolves `auto` again.
  */
 p2p_status
-p2pi_aware_agreed(void *instance, p2p_context *m)
+p2pi_aware_agreed(void *instance, p2p_method_context *m)
 {
     p2pi_aware *self = instance;
 
@@ -110,7 +111,7 @@ p2pi_aware_agreed(void *instance, p2p_context *m)
  * arXiv:1904.05115.
  */
 static double
-choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
+choose(void *instance, const p2p_run_info *at, const p2p_compressor_constants *c)
 {
     p2pi_aware *self = instance;
     const bool diana = self->base.row.up == &p2pi_up_reference;
@@ -128,7 +129,7 @@ static const p2p_option diana_options[] = { P2PI_STEP, P2PI_LAM("lam|alpha", "(0
                                             P2PI_END };
 
 #define ROW(id, name, help, options_, traits, uplink)                                                                \
-    static p2p_status id##_start(void *instance, p2p_context *m)                                                     \
+    static p2p_status id##_start(void *instance, p2p_method_context *m)                                              \
     {                                                                                                                \
         static const p2pi_row row = { .options = options_,                                                           \
                                       .source = &source,                                                             \
@@ -138,7 +139,7 @@ static const p2p_option diana_options[] = { P2PI_STEP, P2PI_LAM("lam|alpha", "(0
                                       .choose = choose };                                                            \
         return p2pi_aware_start(instance, m, &row);                                                                  \
     }                                                                                                                \
-    P2PI_COMPOSED(id, p2pi_aware, name, help, "arXiv:2106.03524", options_, (traits) | P2P_METHOD_SKETCHES, NULL)
+    P2PI_COMPOSED(id, p2pi_aware, name, help, "arXiv:2106.03524", options_, (traits) | P2P_METHOD_SECOND_ORDER, NULL)
 
 ROW(dcgd_plus, "dcgd+", "dqsgd with smoothness-aware compression; inexact", dcgd_options, 0, &p2pi_up_mean);
 ROW(diana_plus, "diana+", "diana with smoothness-aware compression; exact", diana_options, P2P_METHOD_EXACT,

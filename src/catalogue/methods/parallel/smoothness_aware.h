@@ -14,9 +14,9 @@ typedef struct {
 } p2pi_aware;
 
 /** As p2pi_compose_start. The uplink finds the basis in base.opening. */
-p2p_status p2pi_aware_start(p2pi_aware *self, p2p_context *m, const p2pi_row *row);
+p2p_status p2pi_aware_start(p2pi_aware *self, p2p_method_context *m, const p2pi_row *row);
 /** Choose the step size and lam again, with the agreed S and omega. */
-p2p_status p2pi_aware_agreed(void *instance, p2p_context *m);
+p2p_status p2pi_aware_agreed(void *instance, p2p_method_context *m);
 
 #define P2PI_SMOOTHNESS                                                                                              \
     P2PI_CHOICE("smoothness", "matrix", "matrix|diagonal", "form of the smoothness matrix", p2pi_aware, diagonal)

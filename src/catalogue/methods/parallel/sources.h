@@ -20,7 +20,7 @@ typedef struct {
 extern const p2pi_source p2pi_source_momentum, p2pi_source_global_momentum, p2pi_source_local_momentum;
 
 /** `choose` for global and local momentum. */
-double p2pi_choose_momentum(void *instance, const p2p_setting *at, const p2p_compressor_constants *c);
+double p2pi_choose_momentum(void *instance, const p2p_run_info *at, const p2p_compressor_constants *c);
 
 /* ---- majority.c; the two links work only together */
 

@@ -30,7 +30,7 @@ typedef struct {
 
 /* Returns true if this node is in the cohort that begins in the round. */
 static bool
-draw_cohort(sppm *self, p2p_context *m, uint32_t round)
+draw_cohort(sppm *self, p2p_method_context *m, uint32_t round)
 {
     const size_t count = (size_t)self->part, choices = m->setting->nodes / count;
     p2p_random r = p2p_random_open(m->setting->seed, P2P_NODE_SHARED, round, P2P_STREAM_TOPOLOGY);
@@ -38,7 +38,7 @@ draw_cohort(sppm *self, p2p_context *m, uint32_t round)
     double u = 0;
 
     if (self->cohort == NICE)
-        return p2p_sample(m, count, round);
+        return p2p_method_sample_participants(m, count, round);
     memset(self->member, 0, m->setting->nodes);
     for (size_t i = 0; i < count; i++) {
         if (i == 0 || self->cohort == STRATIFIED)
@@ -46,11 +46,11 @@ draw_cohort(sppm *self, p2p_context *m, uint32_t round)
         which = (size_t)(u * (double)choices);
         self->member[self->cohort == BLOCK ? which * count + i : i * choices + which] = 1;
     }
-    return p2p_select(m, self->member);
+    return p2p_method_set_participants(m, self->member);
 }
 
 static p2p_view
-cohort_point(void *instance, p2p_context *m)
+cohort_point(void *instance, p2p_method_context *m)
 {
     sppm *self = instance;
     const uint32_t since = m->round % (uint32_t)self->inner;
@@ -58,12 +58,12 @@ cohort_point(void *instance, p2p_context *m)
     if (since == 0)
         p2p_vec_copy(self->z, p2p_view_of(m->x));
     self->base.absent = self->part > 0 && !draw_cohort(self, m, m->round - since);
-    return self->base.absent ? p2p_nothing : p2p_view_of(m->x);
+    return self->base.absent ? P2P_NO_VECTOR : p2p_view_of(m->x);
 }
 
 /* x <- x - step (mean g_i + (x - z) / gamma) */
 static p2p_status
-proximal_step(void *instance, p2p_context *m)
+proximal_step(void *instance, p2p_method_context *m)
 {
     sppm *self = instance;
 
@@ -77,7 +77,7 @@ proximal_step(void *instance, p2p_context *m)
 
 /* Returns L times the step size 1 / (L + 1 / gamma), reduced for the variance of the compressed mean. */
 static double
-choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
+choose(void *instance, const p2p_run_info *at, const p2p_compressor_constants *c)
 {
     sppm *self = instance;
     const double unbiased =
@@ -91,7 +91,7 @@ choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
 /* ---- start */
 
 static p2p_status
-cohort_start(void *instance, p2p_context *m)
+cohort_start(void *instance, p2p_method_context *m)
 {
     sppm *self = instance;
     const size_t nodes = m->setting->nodes;
@@ -102,8 +102,8 @@ cohort_start(void *instance, p2p_context *m)
             P2P_EINVAL,
             "method \"sppm\": part=%lld: with cohort=block or stratified it must divide the number of nodes, %zu",
             (long long)self->part, nodes);
-    self->member = p2p_alloc(m, nodes);
-    return self->member != NULL ? p2p_vector(m, "z", P2P_COMMON, 0, &self->z) : P2P_ENOMEM;
+    self->member = p2p_method_alloc(m, nodes);
+    return self->member != NULL ? p2p_state_vector(m, "z", P2P_STATE_REPLICATED, 0, &self->z) : P2P_ENOMEM;
 }
 
 /* ---- the tables */
@@ -122,4 +122,4 @@ static const p2p_option sppm_options[] = {
 
 P2PI_ROW(sppm, sppm, "sppm", "stochastic proximal point method with cohorts of workers", "arXiv:2406.01115",
          sppm_options, 0, NULL, .source = &cohort, .up = &p2pi_up_mean, .down = &p2pi_down_model,
-         P2PI_NEEDS(P2P_UNBIASED, "unbiased"), .choose = choose);
+         P2PI_NEEDS(P2P_COMPRESSOR_UNBIASED, "unbiased"), .choose = choose);

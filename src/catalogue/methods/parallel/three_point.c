@@ -42,7 +42,7 @@ typedef struct {
 
 /* ||a - b||^2 <= zeta ||x - y||^2 */
 static bool
-is_close(const three_point *self, const p2p_context *m, p2p_view a, p2p_view b)
+is_close(const three_point *self, const p2p_method_context *m, p2p_view a, p2p_view b)
 {
     const double error = p2p_vec_distance(a, b), moved = p2p_vec_distance(p2p_view_of(m->g), p2p_view_of(self->y));
 
@@ -51,28 +51,28 @@ is_close(const three_point *self, const p2p_context *m, p2p_view a, p2p_view b)
 
 /* Send C(x - from). */
 static p2p_status
-send_from(three_point *self, p2p_context *m, p2p_collective *c, p2p_view from)
+send_from(three_point *self, p2p_method_context *m, p2p_collective *c, p2p_view from)
 {
     p2p_vec_sub(self->change, p2p_view_of(m->g), from);
-    return p2p_send_change(m, c, p2p_view_of(self->change));
+    return p2p_collective_send_innovation(m, c, p2p_view_of(self->change));
 }
 
 /* Send b uncompressed, or nothing for b = h. Then send C(x - b). */
 static p2p_status
-send_after_whole(three_point *self, p2p_context *m, p2p_view b, p2p_view h)
+send_after_whole(three_point *self, p2p_method_context *m, p2p_view b, p2p_view h)
 {
     const p2p_view from = b.data != NULL ? b : h;
 
-    P2P_TRY(p2p_send(m, self->whole, b));
+    P2P_TRY(p2p_collective_send(m, self->whole, b));
     return send_from(self, m, self->last, from);
 }
 
 /* Send q = Q(x - from), then C(x - h - q). */
 static p2p_status
-send_in_two(three_point *self, p2p_context *m, p2p_view from, p2p_view h)
+send_in_two(three_point *self, p2p_method_context *m, p2p_view from, p2p_view h)
 {
     P2P_TRY(send_from(self, m, self->first, from));
-    P2P_TRY(p2p_sent(m, self->first, self->q));
+    P2P_TRY(p2p_collective_own_message(m, self->first, self->q));
     p2p_vec_axpy(self->q, 1, h);
     return send_from(self, m, self->last, p2p_view_of(self->q));
 }
@@ -82,7 +82,7 @@ send_in_two(three_point *self, p2p_context *m, p2p_view from, p2p_view h)
  * replaced by empty ones. The nominal bit count includes the level's index, as in the literature.
  */
 static p2p_status
-send_level(three_point *self, p2p_context *m, p2p_view h)
+send_level(three_point *self, p2p_method_context *m, p2p_view h)
 {
     bool done = is_close(self, m, p2p_view_of(m->g), h);
 
@@ -90,37 +90,38 @@ send_level(three_point *self, p2p_context *m, p2p_view h)
     for (size_t j = 0; j < self->levels; j++) {
         if (!done) {
             P2P_TRY(send_from(self, m, self->level[j], h));
-            P2P_TRY(p2p_sent(m, self->level[j], self->q));
+            P2P_TRY(p2p_collective_own_message(m, self->level[j], self->q));
             done = j + 1 == self->levels || is_close(self, m, p2p_view_of(self->change), p2p_view_of(self->q));
             if (done)
                 continue;
         }
-        P2P_TRY(p2p_send(m, self->level[j], p2p_nothing));
+        P2P_TRY(p2p_collective_send(m, self->level[j], P2P_NO_VECTOR));
     }
     return P2P_OK;
 }
 
 static p2p_status
-send_map(three_point *self, p2p_context *m)
+send_map(three_point *self, p2p_method_context *m)
 {
-    const p2p_view h = p2p_remembered(m, self->base.up), x = p2p_view_of(m->g), y = p2p_view_of(self->y);
+    const p2p_view h = p2p_collective_memory(m, self->base.up), x = p2p_view_of(m->g), y = p2p_view_of(self->y);
 
     switch (self->base.row.variant) {
     case LAG:
-        return p2p_send(m, self->whole, is_close(self, m, x, h) ? p2p_nothing : x);
+        return p2p_collective_send(m, self->whole, is_close(self, m, x, h) ? P2P_NO_VECTOR : x);
     case CLAG:
-        return is_close(self, m, x, h) ? p2p_send(m, self->last, p2p_nothing) : send_from(self, m, self->last, h);
+        return is_close(self, m, x, h) ? p2p_collective_send(m, self->last, P2P_NO_VECTOR)
+                                       : send_from(self, m, self->last, h);
     case V1:
         return send_after_whole(self, m, y, h);
     case V2:
         return send_in_two(self, m, y, h);
     case V3:
-        return send_after_whole(self, m, is_close(self, m, x, h) ? p2p_nothing : x, h);
+        return send_after_whole(self, m, is_close(self, m, x, h) ? P2P_NO_VECTOR : x, h);
     case V4:
         return send_in_two(self, m, h, h);
     case V5:
-        return p2p_coin(m, P2P_NODE_SHARED, 0, self->p) ? p2p_send(m, self->whole, x)
-                                                        : send_from(self, m, self->last, y);
+        return p2p_method_bernoulli(m, P2P_NODE_SHARED, 0, self->p) ? p2p_collective_send(m, self->whole, x)
+                                                                    : send_from(self, m, self->last, y);
     case ADAPTIVE:
         return send_level(self, m, h);
     default:
@@ -129,10 +130,11 @@ send_map(three_point *self, p2p_context *m)
 }
 
 static p2p_status
-map_send(void *instance, p2p_context *m)
+map_send(void *instance, p2p_method_context *m)
 {
     three_point *self = instance;
-    p2p_status st = m->round == 0 ? p2p_send(m, self->base.up_dense, p2p_view_of(m->g)) : send_map(self, m);
+    p2p_status st =
+        m->round == 0 ? p2p_collective_send(m, self->base.up_dense, p2p_view_of(m->g)) : send_map(self, m);
 
     p2p_vec_copy(self->y, p2p_view_of(m->g));
     return st;
@@ -142,13 +144,13 @@ map_send(void *instance, p2p_context *m)
 
 /* The automatic levels are top-k with 1/32, 1/16, ..., 1/2 of the bits of the swarm's compressor. */
 static p2p_status
-choose_levels(p2p_context *m, p2p_text *specs)
+choose_levels(p2p_method_context *m, p2p_text *specs)
 {
     const p2p_compressor_constants *finest, *entry;
     size_t len = 0;
 
-    P2P_TRY(p2p_constants(m, NULL, 0, &finest, NULL));
-    P2P_TRY(p2p_constants(m, "topk:k=1", 0, &entry, NULL));
+    P2P_TRY(p2p_method_compressor_constants(m, NULL, 0, &finest, NULL));
+    P2P_TRY(p2p_method_compressor_constants(m, "topk:k=1", 0, &entry, NULL));
     specs->s[0] = '\0';
     for (int halvings = LEVELS_MAX - 1; halvings > 0; halvings--) {
         const double k = ldexp(finest->bits_nominal / entry->bits_nominal, -halvings);
@@ -164,14 +166,14 @@ choose_levels(p2p_context *m, p2p_text *specs)
  * min(1 / (1 + sqrt(2 B / A)), A L / (2 mu)), for which the 3PC paper proves linear convergence.
  */
 static double
-step_of(double A, double B, const p2p_setting *at)
+step_of(double A, double B, const p2p_run_info *at)
 {
     return p2pi_tracking_step(at, A, 2 * B / A);
 }
 
 /* A and B of 3pcv5 follow from Young's inequality with the parameter s, which is chosen to minimise B / A. */
 static double
-step_of_v5(double p, double lost, const p2p_setting *at)
+step_of_v5(double p, double lost, const p2p_run_info *at)
 {
     const double s = p < 1 ? 1 / sqrt(1 - p) - 1 : 1;
 
@@ -180,7 +182,7 @@ step_of_v5(double p, double lost, const p2p_setting *at)
 
 /* Returns the step size times L, from the variant's constants A and B; see step_of(). */
 static double
-choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
+choose(void *instance, const p2p_run_info *at, const p2p_compressor_constants *c)
 {
     three_point *self = instance;
     const double error_share = 1 - p2pi_delta(c), theta = 1 - sqrt(error_share);
@@ -209,9 +211,10 @@ choose(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
 /* ---- start */
 
 static p2p_status
-open_piece(three_point *self, p2p_context *m, p2p_collective **out, const char *spec, unsigned flags, unsigned stream)
+open_piece(three_point *self, p2p_method_context *m, p2p_collective **out, const char *spec, unsigned flags,
+           unsigned stream)
 {
-    P2P_TRY(p2p_open(
+    P2P_TRY(p2p_collective_open(
         m, out,
         P2PI_GATHER(spec, P2PI_REFERENCES(1), .name = "h", .of = self->base.up, .flags = flags, .stream = stream)));
     if (self->base.up == NULL)
@@ -221,11 +224,11 @@ open_piece(three_point *self, p2p_context *m, p2p_collective **out, const char *
 
 /* *bits: size of a message of the previous level, and then of this one. */
 static p2p_status
-open_level(three_point *self, p2p_context *m, const char *spec, double *bits)
+open_level(three_point *self, p2p_method_context *m, const char *spec, double *bits)
 {
     const p2p_compressor_constants *c;
 
-    P2P_TRY(p2p_constants(m, spec, 0, &c, NULL));
+    P2P_TRY(p2p_method_compressor_constants(m, spec, 0, &c, NULL));
     if (self->levels == LEVELS_MAX)
         return p2p_fail(P2P_EINVAL, "method \"%s\": levels: expected at most %d", m->setting->method, LEVELS_MAX - 1);
     if (c->bits_nominal < *bits)
@@ -234,7 +237,7 @@ open_level(three_point *self, p2p_context *m, const char *spec, double *bits)
                         "fine, the compressor \"%s\" last",
                         m->setting->method, self->levels + 1, m->setting->compressor);
     *bits = c->bits_nominal;
-    return open_piece(self, m, &self->level[self->levels++], spec, P2P_OPTIONAL, 1);
+    return open_piece(self, m, &self->level[self->levels++], spec, P2P_COLLECTIVE_OPTIONAL, 1);
 }
 
 /* End the text at its first ';' outside of parentheses. Returns the rest. */
@@ -250,7 +253,7 @@ split_level(char *text)
 
 /* The compressor of the swarm is the last level. */
 static p2p_status
-open_levels(three_point *self, p2p_context *m)
+open_levels(three_point *self, p2p_method_context *m)
 {
     if (strcmp(self->level_specs.s, "auto") == 0)
         P2P_TRY(choose_levels(m, &self->level_specs));
@@ -268,14 +271,14 @@ open_levels(three_point *self, p2p_context *m)
 }
 
 /*
- * Opens the collectives that this variant needs. For lag, clag and 3pcv5, P2P_SILENT follows the literature in
+ * Opens the collectives that this variant needs. For lag, clag and 3pcv5, P2P_COLLECTIVE_SILENT follows the literature in
  * counting one bit for the choice of message.
  */
 static p2p_status
-open_map(three_point *self, p2p_context *m)
+open_map(three_point *self, p2p_method_context *m)
 {
     const int map = self->base.row.variant;
-    const unsigned silent = map == LAG || map == CLAG || map == V5 ? P2P_SILENT : 0;
+    const unsigned silent = map == LAG || map == CLAG || map == V5 ? P2P_COLLECTIVE_SILENT : 0;
 
     if (map == ADAPTIVE)
         return open_levels(self, m);
@@ -289,20 +292,21 @@ open_map(three_point *self, p2p_context *m)
         P2P_TRY(p2pi_need_unbiased(m, "q", &self->q_spec, NULL));
     if (map == V2 || map == V4)
         return open_piece(self, m, &self->first, self->q_spec.s, 0, 2);
-    return open_piece(self, m, &self->whole, "identity", P2P_REPLACES | (map == V3 ? P2P_OPTIONAL : silent), 0);
+    return open_piece(self, m, &self->whole, "identity",
+                      P2P_COLLECTIVE_REPLACES | (map == V3 ? P2P_COLLECTIVE_OPTIONAL : silent), 0);
 }
 
 static p2p_status
-map_start(void *instance, p2p_context *m)
+map_start(void *instance, p2p_method_context *m)
 {
     three_point *self = instance;
 
     p2pi_unwrap(&self->level_specs);
     P2P_TRY(open_map(self, m));
-    P2P_TRY(open_piece(self, m, &self->base.up_dense, "identity", P2P_REPLACES, 0));
-    P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->change));
-    P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->q));
-    return p2p_vector(m, "y", P2P_OWN, 0, &self->y);
+    P2P_TRY(open_piece(self, m, &self->base.up_dense, "identity", P2P_COLLECTIVE_REPLACES, 0));
+    P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 0, &self->change));
+    P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 0, &self->q));
+    return p2p_state_vector(m, "y", P2P_STATE_LOCAL, 0, &self->y);
 }
 
 /* ---- the tables */
@@ -333,7 +337,8 @@ static const p2p_option both_ways_options[] = { P2PI_STEP, P2PI_DOWN_SAME, P2PI_
 P2PI_ROW(lag, three_point, "lag", "LAG: a worker sends only if its gradient has changed enough; exact",
          "arXiv:2202.00998", lazy_options, P2P_METHOD_EXACT, "identity", MAP(LAG, p2pi_down_model));
 P2PI_ROW(ef21_bc, three_point, "ef21-bc", "ef21 in both directions; exact", "arXiv:2110.03294", both_ways_options,
-         P2P_METHOD_EXACT, "topk:k=1%", MAP(EF21, p2pi_down_ef21), P2PI_NEEDS(P2P_CONTRACTIVE, "contractive"));
+         P2P_METHOD_EXACT, "topk:k=1%", MAP(EF21, p2pi_down_ef21),
+         P2PI_NEEDS(P2P_COMPRESSOR_CONTRACTIVE, "contractive"));
 ROW(clag, "clag", "CLAG: lag with compressed differences; exact", "arXiv:2202.00998", lazy_options, CLAG);
 ROW(threepc_v1, "3pcv1", "compresses the difference from the previous gradient, which is also sent; exact",
     "arXiv:2202.00998", step_options, V1);

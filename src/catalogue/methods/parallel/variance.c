@@ -29,16 +29,16 @@ typedef struct {
 
 /* The count is 0 if the minibatch has all samples in their order. */
 static p2p_status
-draw_batch(variance *self, const p2p_context *m, size_t *count)
+draw_batch(variance *self, const p2p_method_context *m, size_t *count)
 {
-    const p2p_setting *at = m->setting;
+    const p2p_run_info *at = m->setting;
     const p2p_batch batch = { at->batch, at->shuffle };
 
     return p2p_problem_batch(m->problem, &batch, at->seed, (uint32_t)at->rank, m->round, self->samples, count);
 }
 
 static p2p_view
-one_sample(void *instance, p2p_context *m)
+one_sample(void *instance, p2p_method_context *m)
 {
     variance *self = instance;
     size_t count;
@@ -103,7 +103,7 @@ select_entries(variance *self, const p2p_layer *layer, p2p_vec v)
 
 /* e += g_z / B and s += (g_z / B)^2. After the last sample, m->g becomes the message. */
 static p2p_status
-add_sample(void *instance, p2p_context *m)
+add_sample(void *instance, p2p_method_context *m)
 {
     variance *self = instance;
     const double share = 1 / (double)self->base.gradients;
@@ -124,7 +124,7 @@ add_sample(void *instance, p2p_context *m)
 
 /* Sets up one pass per sample of the minibatch, and a compressor that encodes the selected entries exactly. */
 static p2p_status
-certain_start(void *instance, p2p_context *m)
+certain_start(void *instance, p2p_method_context *m)
 {
     variance *self = instance;
     const size_t all = p2p_problem_samples(m->problem);
@@ -133,15 +133,15 @@ certain_start(void *instance, p2p_context *m)
     if (all == 0)
         return p2p_fail(P2P_ENOTSUP, "method \"%s\" needs a problem with samples: \"%s\" has none",
                         m->setting->method, p2p_problem_spec(m->problem));
-    if ((self->samples = p2p_alloc(m, all * sizeof *self->samples)) == NULL)
+    if ((self->samples = p2p_method_alloc(m, all * sizeof *self->samples)) == NULL)
         return P2P_ENOMEM;
     for (size_t z = 0; z < all; z++)
         self->samples[z] = z;
     P2P_TRY(draw_batch(self, m, &count));
-    P2P_TRY(p2p_vector(m, "e", P2P_OWN, 0, &self->e));
+    P2P_TRY(p2p_state_vector(m, "e", P2P_STATE_LOCAL, 0, &self->e));
     self->base.gradients = count > 0 ? count : all;
     strcpy(self->base.up_spec.s, self->values == POW2 ? P2PI_NONZEROS "+cnat" : P2PI_NONZEROS); /* no further loss */
-    return p2p_vector(m, "s", P2P_OWN, 0, &self->s);
+    return p2p_state_vector(m, "s", P2P_STATE_LOCAL, 0, &self->s);
 }
 
 /* ---- the tables */

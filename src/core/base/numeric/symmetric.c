@@ -6,6 +6,7 @@
 
 #include <math.h>
 #include <p2popt/compressor.h>
+#include <p2popt/unstable/method_details.h>
 
 /* The smallest n with n (n + 1) / 2 >= dim. */
 size_t

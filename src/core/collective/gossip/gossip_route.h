@@ -1,5 +1,5 @@
 /*
- * The P2P_GOSSIP route. A neighbour whose message is missing is treated as having this node's vector, so its edge
+ * The P2P_ROUTE_GOSSIP route. A neighbour whose message is missing is treated as having this node's vector, so its edge
  * contributes nothing to the Laplacian and its mixing weight moves to this node.
  */
 #ifndef P2PI_GOSSIP_ROUTE_H
@@ -9,7 +9,7 @@
 
 extern const p2pi_route p2pi_route_gossip;
 
-/** See p2p_receive_into. */
+/** See p2p_collective_receive_into. */
 p2p_status p2pi_mix(p2p_collective *c, double a, p2p_view y, double b, p2p_vec z);
 /** Returns the squared distance to the first reference of a neighbour, or else to its first plain vector, or NaN. */
 double p2pi_squared_distance(const p2pi_comm *comm, size_t neighbour);

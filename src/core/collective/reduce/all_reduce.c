@@ -91,7 +91,7 @@ typedef struct {
     ring_path path; /* on a cut ring */
 } reduction;
 
-static p2p_env
+static p2p_message_context
 env_of(const p2pi_transfer *t)
 {
     return p2pi_transfer_env(t, t->group->rank, 0);
@@ -214,8 +214,8 @@ open_transfer(reduction *self, p2pi_transfer model)
 p2p_status
 p2pi_all_reduce_open(p2pi_comm *comm, const char *spec, size_t stream, size_t dim, p2pi_transfer **out)
 {
-    const p2p_shape shape = { dim, comm->shape.type, comm->group.nodes };
-    const p2p_env first = { .seed = comm->group.seed, .node = comm->group.rank, .scale = 1 };
+    const p2p_vector_shape shape = { dim, comm->shape.type, comm->group.nodes };
+    const p2p_message_context first = { .seed = comm->group.seed, .node = comm->group.rank, .scale = 1 };
     reduction *self = p2pi_arena_take(comm->arena, sizeof *self);
     p2pi_transfer model = { .shape = { NULL, dim, shape.type }, .accept = accept_segment, .owner = self };
 
@@ -326,7 +326,7 @@ p2p_status
 p2pi_all_reduce_send(p2pi_transfer *transfer, size_t hop, p2p_view x)
 {
     reduction *self = transfer->owner;
-    const p2p_env env = env_of(transfer);
+    const p2p_message_context env = env_of(transfer);
     p2p_status st;
 
     self->phase = hop / p2pi_segment_hops(transfer->group);
@@ -452,7 +452,7 @@ static p2p_status
 end_phase(reduction *self)
 {
     const p2pi_group *g = &self->comm->group;
-    const p2p_env env = env_of(self->transfer);
+    const p2p_message_context env = env_of(self->transfer);
     p2p_status st;
 
     P2PI_ASSERT(self->hop + 1 == p2pi_segment_hops(g));
@@ -493,7 +493,7 @@ p2pi_all_reduce_is_lost(const p2pi_transfer *transfer)
 p2p_status
 p2pi_all_reduce_finish(p2pi_transfer *transfer, p2p_vec mean, p2p_vec error)
 {
-    const p2p_env env = env_of(transfer);
+    const p2p_message_context env = env_of(transfer);
 
     P2PI_ASSERT(!p2pi_all_reduce_is_lost(transfer)); /* no node uses an incomplete sum */
     return p2pi_collective_finish(transfer->compressor, &env, mean, error);

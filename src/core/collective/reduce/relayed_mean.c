@@ -26,7 +26,7 @@ read_all(const p2pi_transfer *gathered, p2pi_message relayed, p2p_vec mean)
     size_t count = 0;
 
     for (uint32_t node = 0; node < gathered->group->nodes; node++) {
-        const p2p_env env = p2pi_transfer_env(gathered, node, 0);
+        const p2p_message_context env = p2pi_transfer_env(gathered, node, 0);
         uint64_t len;
 
         if (!p2pi_varint_read(&at, end, UINT32_MAX, &len) || len > (uint64_t)(end - at))

@@ -31,7 +31,7 @@ is_root(const p2p_collective *c)
 static p2p_status
 has_root(p2pi_comm *comm, const p2p_collective_config *config)
 {
-    if ((config->flags & P2P_EACH) && comm->group.graph != P2PI_STAR)
+    if ((config->flags & P2P_COLLECTIVE_EACH) && comm->group.graph != P2PI_STAR)
         return p2p_fail(P2P_ENOTSUP,
                         "method \"%s\": its server sends a separate message to each node: expected topology star",
                         comm->method);
@@ -58,7 +58,7 @@ static p2p_status
 gather_send(p2p_collective *c, p2p_view x, bool change)
 {
     P2P_TRY(p2pi_encoding_send(c, is_star(c) ? P2PI_TO_ROOT : P2PI_TO_ALL, x, change));
-    if (c->flags & P2P_SILENT)
+    if (c->flags & P2P_COLLECTIVE_SILENT)
         c->used->vectors = 1;
     return P2P_OK;
 }
@@ -101,9 +101,10 @@ mean_of(const p2p_collective *c, summands which, p2p_vec z)
 static p2p_status
 aggregate_robustly(const p2p_collective *c, p2p_vec z)
 {
-    if (c->memory == P2P_REFERENCE && c->arrived)
-        return p2p_fail(P2P_EINVAL, "p2p_receive: a robust aggregator needs the updated reference vectors of a "
-                                    "gather; call it in the next stage");
+    if (c->memory == P2P_MEMORY_REFERENCE && c->arrived)
+        return p2p_fail(P2P_EINVAL,
+                        "p2p_collective_receive: a robust aggregator needs the updated reference vectors of a "
+                        "gather; call it in the next stage");
     return p2pi_screen_all(&c->comm->screening, c->references != NULL ? c->references : &c->used->decoded, z);
 }
 
@@ -115,18 +116,18 @@ static p2p_status
 gather_receive(p2p_collective *c, p2p_vec z)
 {
     const p2p_vec h = p2pi_comm_scratch(c->comm, c->shape);
-    const bool stored = c->memory == P2P_STORED;
+    const bool stored = c->memory == P2P_MEMORY_PER_NODE;
 
     if (!is_root(c))
         return P2P_OK;
-    if (c->comm->screening.robust && (c->flags & P2P_BY_RULE))
+    if (c->comm->screening.robust && (c->flags & P2P_COLLECTIVE_AGGREGATED))
         return aggregate_robustly(c, z);
     if (stored || !c->arrived)
         return mean_of(c, ALL_REFERENCES, z);
     P2P_TRY(mean_of(c, MESSAGES, z));
     if (c->references == NULL)
         return P2P_OK;
-    mean_of(c, c->flags & P2P_SENDERS ? SENDERS_REFERENCES : ALL_REFERENCES, h);
+    mean_of(c, c->flags & P2P_COLLECTIVE_SENDERS ? SENDERS_REFERENCES : ALL_REFERENCES, h);
     p2p_vec_axpby(z, 1, p2p_view_of(h), c->gain);
     return P2P_OK;
 }
@@ -140,7 +141,7 @@ const p2pi_route p2pi_route_gather = {
     .finish = p2pi_encoding_finish,
 };
 
-/* ---- broadcast; with P2P_EACH, the references of the workers follow c->stored at the root */
+/* ---- broadcast; with P2P_COLLECTIVE_EACH, the references of the workers follow c->stored at the root */
 
 static uint32_t
 drawer_for(uint32_t receiver)
@@ -157,13 +158,13 @@ broadcast_model(const p2p_collective *c, unsigned stream)
 {
     p2pi_transfer model = { .flags = is_star(c) ? 0 : P2PI_LOCAL, .drawer = P2P_NODE_SHARED };
 
-    if (c->flags & (P2P_REPLY | P2P_RELAY))
+    if (c->flags & (P2P_COLLECTIVE_REPLY | P2P_COLLECTIVE_RELAY))
         model.stream = REPLY_STREAM;
     else if (stream > 0)
         model.stream = stream - 1;
-    if (c->flags & P2P_REPLY)
+    if (c->flags & P2P_COLLECTIVE_REPLY)
         model.drawer = (uint32_t)c->comm->group.nodes;
-    if (c->flags & P2P_EACH) {
+    if (c->flags & P2P_COLLECTIVE_EACH) {
         model.drawer = drawer_for(c->comm->group.rank);
         model.flags = P2PI_PERSONAL;
     }
@@ -175,7 +176,7 @@ broadcast_model(const p2p_collective *c, unsigned stream)
 static p2p_status
 open_reference(p2p_collective *c, const p2p_collective_config *config)
 {
-    const bool each = (c->flags & P2P_EACH) != 0;
+    const bool each = (c->flags & P2P_COLLECTIVE_EACH) != 0;
     const size_t dim = c->shape.dim, count = each && is_root(c) ? c->comm->group.nodes : 1;
     p2p_vec all;
 
@@ -190,12 +191,12 @@ static p2p_status
 broadcast_open(p2p_collective *c, const p2p_collective_config *config)
 {
     P2P_TRY(p2pi_encoding_open(c, config, broadcast_model(c, config->stream)));
-    if ((c->flags & P2P_EACH) && is_root(c))
+    if ((c->flags & P2P_COLLECTIVE_EACH) && is_root(c))
         P2P_TRY(p2pi_transfer_init_personal(c->transfers, c->transfers->compressor, c->comm->arena));
-    if ((c->flags & P2P_RELAY) && is_star(c) && !c->transfers->plain &&
+    if ((c->flags & P2P_COLLECTIVE_RELAY) && is_star(c) && !c->transfers->plain &&
         (config->of->own = p2pi_relay_new(c->transfers, config->of->transfers, c->comm->arena)) == NULL)
         return P2P_ENOMEM;
-    return c->memory == P2P_REFERENCE ? open_reference(c, config) : p2pi_encoding_open_memory(c, config);
+    return c->memory == P2P_MEMORY_REFERENCE ? open_reference(c, config) : p2pi_encoding_open_memory(c, config);
 }
 
 /* Send q = C(x - h), where C is the compressor and h this worker's reference vector, and update h += rate q. */
@@ -206,7 +207,7 @@ send_to_worker(p2p_collective *c, size_t neighbour, p2p_view x)
     p2pi_counts *counts = &c->comm->hop.counts;
     const p2pi_message *q = &t->personal.message[neighbour];
     const p2p_vec h = p2pi_subvector(c->stored, (neighbour + 1) * x.dim, x.dim), v = p2pi_comm_scratch(c->comm, x);
-    p2p_env env = p2pi_transfer_env(t, 0, t->doublings);
+    p2p_message_context env = p2pi_transfer_env(t, 0, t->doublings);
 
     P2PI_ASSERT(is_star(c) && is_root(c));
     env.node = drawer_for(t->group->member[neighbour].node);
@@ -225,7 +226,7 @@ broadcast_send(p2p_collective *c, p2p_view x, bool change)
     if (x.data == NULL)
         return P2P_OK;
     p2pi_relay_replace(c->used);
-    for (size_t j = 0; (c->flags & P2P_EACH) && j < c->comm->group.degree; j++)
+    for (size_t j = 0; (c->flags & P2P_COLLECTIVE_EACH) && j < c->comm->group.degree; j++)
         P2P_TRY(send_to_worker(c, j, x));
     return P2P_OK;
 }
@@ -247,7 +248,7 @@ static p2p_status
 broadcast_receive(p2p_collective *c, p2p_vec z)
 {
     P2P_TRY(take_from_root(c, z));
-    if (c->memory == P2P_REFERENCE)
+    if (c->memory == P2P_MEMORY_REFERENCE)
         p2p_vec_combine(z, 1, p2p_view_of(c->stored), c->gain, p2p_view_of(z));
     return P2P_OK;
 }
@@ -255,7 +256,7 @@ broadcast_receive(p2p_collective *c, p2p_vec z)
 static p2p_status
 broadcast_finish(p2p_collective *c)
 {
-    if (c->memory != P2P_REFERENCE)
+    if (c->memory != P2P_MEMORY_REFERENCE)
         return P2P_OK;
     return p2pi_transfer_add(c->used, is_root(c) ? c->comm->group.degree : 0, p2pi_rate_of(c), c->stored);
 }
@@ -293,7 +294,7 @@ static p2p_status
 reduce_send(p2p_collective *c, p2p_view x, bool change)
 {
     P2P_TRY(gather_send(c, x, change));
-    if (!is_star(c) || (c->flags & P2P_SUM_ONLY))
+    if (!is_star(c) || (c->flags & P2P_COLLECTIVE_SUM_ONLY))
         return P2P_OK;
     return p2pi_transfer_get(c->used, c->comm->group.degree, c->sent);
 }
@@ -313,7 +314,7 @@ reduce_next_hop(p2p_collective *c, size_t hop)
     if (!is_root(c))
         return P2P_OK;
     p2pi_filter_note(c, p2p_view_of(c->result), NULL);
-    return p2pi_transfer_encode(c->used, p2p_view_of(c->result), p2p_nothing);
+    return p2pi_transfer_encode(c->used, p2p_view_of(c->result), P2P_NO_VECTOR);
 }
 
 static p2p_status

@@ -27,7 +27,7 @@ summed_fits(p2pi_comm *comm, const p2p_collective_config *config)
                         "method \"%s\": its all-reduce uses one compressor for all layers, and layers=yes applies it "
                         "to each layer separately: remove layer, granularity and layers(..)",
                         comm->method);
-    if (config->dim == 0 || (config->flags & P2P_ONE_MODEL))
+    if (config->dim == 0 || (config->flags & P2P_COLLECTIVE_ONE_MODEL))
         comm->x->kind = P2PI_STATE_COMMON;
     return P2P_OK;
 }
@@ -64,7 +64,8 @@ summed_open(p2p_collective *c, const p2p_collective_config *config)
     P2P_TRY(p2pi_compressor_traits_of(config->compressor, &traits));
     if (comm->radio != NULL && config->power != NULL)
         p2pi_radio_split(comm->radio, *config->power);
-    if ((c->flags & P2P_BY_LAYERS) && config->dim == 0 && (!(traits & P2PI_IDENTITY) || comm->radio != NULL))
+    if ((c->flags & P2P_COLLECTIVE_BY_LAYERS) && config->dim == 0 &&
+        (!(traits & P2PI_IDENTITY) || comm->radio != NULL))
         p2p_problem_layers(comm->problem, &layers, &layer);
     for (size_t l = 0; l < layers; l++)
         P2P_TRY(
@@ -94,7 +95,7 @@ summed_next_hop(p2p_collective *c, size_t hop)
 static bool
 needs_own_message(const p2p_collective *c)
 {
-    return c->memory == P2P_ERROR || !(c->flags & P2P_SUM_ONLY);
+    return c->memory == P2P_MEMORY_ERROR_FEEDBACK || !(c->flags & P2P_COLLECTIVE_SUM_ONLY);
 }
 
 /*
@@ -107,12 +108,12 @@ summed_send(p2p_collective *c, p2p_view x, bool change)
     const p2pi_group *g = &c->comm->group;
 
     if (x.data == NULL || change || g->chosen != NULL)
-        return p2p_fail(P2P_EINVAL, "p2p_send: P2P_SUMMED needs a vector from every node");
+        return p2p_fail(P2P_EINVAL, "p2p_collective_send: P2P_COLLECTIVE_SUMMED needs a vector from every node");
     if (needs_own_message(c)) {
         p2p_vec_copy(c->sent, x);
         x = p2p_view_of(c->sent);
     }
-    if (c->memory == P2P_ERROR)
+    if (c->memory == P2P_MEMORY_ERROR_FEEDBACK)
         p2p_vec_axpy(c->sent, 1, p2p_view_of(c->stored));
     p2pi_filter_note(c, x, NULL);
     if (!p2pi_is_single_entry(c))
@@ -161,10 +162,10 @@ summed_end_hop(p2p_collective *c, size_t hop)
     if (hop + 1 < c->hops || !needs_own_message(c))
         return P2P_OK;
     P2P_TRY(finish_layers(c, c->result, error));
-    if (c->memory == P2P_ERROR)
+    if (c->memory == P2P_MEMORY_ERROR_FEEDBACK)
         p2p_vec_copy(c->stored, p2p_view_of(c->sent));
     p2p_vec_axpy(c->sent, -1, p2p_view_of(error));
-    if (c->memory == P2P_ERROR)
+    if (c->memory == P2P_MEMORY_ERROR_FEEDBACK)
         p2p_vec_axpy(c->stored, -1, p2p_view_of(c->sent));
     return P2P_OK;
 }

@@ -25,10 +25,10 @@ p2pi_container_set_bounds(const p2pi_container *self, p2pi_codec_info *info)
 }
 
 /* The environment of codec i. */
-static p2p_env
-env_of(const p2pi_container *self, const p2p_env *env, size_t i)
+static p2p_message_context
+env_of(const p2pi_container *self, const p2p_message_context *env, size_t i)
 {
-    p2p_env own = *env;
+    p2p_message_context own = *env;
 
     own.slot += self->slots * (uint32_t)i;
     return own;
@@ -48,10 +48,10 @@ settle(uint8_t *at, size_t len, bool measured)
 }
 
 p2p_status
-p2pi_container_encode(const p2pi_container *self, size_t i, p2p_view x, const p2p_env *env, uint8_t *at,
+p2pi_container_encode(const p2pi_container *self, size_t i, p2p_view x, const p2p_message_context *env, uint8_t *at,
                       uint8_t **end)
 {
-    const p2p_env own = env_of(self, env, i);
+    const p2p_message_context own = env_of(self, env, i);
     p2pi_codec *c = self->codec[i];
     size_t len;
 
@@ -89,10 +89,10 @@ next(const p2pi_container *self, size_t i, const uint8_t **at, const uint8_t *en
 }
 
 p2p_status
-p2pi_container_decode_to(const p2pi_container *self, size_t i, const p2p_env *env, const uint8_t **at,
+p2pi_container_decode_to(const p2pi_container *self, size_t i, const p2p_message_context *env, const uint8_t **at,
                          const uint8_t *end, const p2pi_target *t)
 {
-    const p2p_env own = env_of(self, env, i);
+    const p2p_message_context own = env_of(self, env, i);
     const uint8_t *message;
     size_t len;
 
@@ -101,7 +101,7 @@ p2pi_container_decode_to(const p2pi_container *self, size_t i, const p2p_env *en
 }
 
 p2p_status
-p2pi_container_decode(const p2pi_container *self, size_t i, const p2p_env *env, const uint8_t **at,
+p2pi_container_decode(const p2pi_container *self, size_t i, const p2p_message_context *env, const uint8_t **at,
                       const uint8_t *end, bool trusted, p2p_vec out)
 {
     return p2pi_container_decode_to(
@@ -110,7 +110,7 @@ p2pi_container_decode(const p2pi_container *self, size_t i, const p2p_env *env, 
 
 /* Encodes x with the first codec, and with each later codec the error that the previous ones have left. */
 p2p_status
-p2pi_container_encode_errors(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *len)
+p2pi_container_encode_errors(p2pi_codec *c, p2p_view x, const p2p_message_context *env, uint8_t *buf, size_t *len)
 {
     const p2pi_container *self = c->work;
     const uint8_t *sent = buf;
@@ -139,7 +139,7 @@ p2pi_container_give(const p2pi_target *t, p2p_vec sum)
 }
 
 p2p_status
-p2pi_container_frame(p2pi_codec *c, const p2p_env *env, const uint8_t *lean, size_t len, uint8_t *buf,
+p2pi_container_frame(p2pi_codec *c, const p2p_message_context *env, const uint8_t *lean, size_t len, uint8_t *buf,
                      size_t *frame_len)
 {
     const p2pi_container *self = c->work;
@@ -149,7 +149,7 @@ p2pi_container_frame(p2pi_codec *c, const p2p_env *env, const uint8_t *lean, siz
     size_t bytes;
 
     for (size_t i = 0; i < self->count; i++) {
-        const p2p_env own = env_of(self, env, i);
+        const p2p_message_context own = env_of(self, env, i);
 
         P2P_TRY(next(self, i, &lean, end, &message, &bytes));
         P2P_TRY(p2pi_codec_frame(self->codec[i], &own, message, bytes, at + P2PI_VARINT_MAX, &bytes));
@@ -163,7 +163,7 @@ p2pi_container_frame(p2pi_codec *c, const p2p_env *env, const uint8_t *lean, siz
 /* buf needs only the length of the frame: no message is longer than its frame, and dropping the header leaves enough
  * space for a length prefix. */
 p2p_status
-p2pi_container_unframe(p2pi_codec *c, const p2p_env *env, const uint8_t *frame, size_t len, uint8_t *buf,
+p2pi_container_unframe(p2pi_codec *c, const p2p_message_context *env, const uint8_t *frame, size_t len, uint8_t *buf,
                        size_t *lean_len)
 {
     const p2pi_container *self = c->work;
@@ -180,7 +180,7 @@ p2pi_container_unframe(p2pi_codec *c, const p2p_env *env, const uint8_t *frame, 
         return p2p_fail(P2P_EPROTO, "container: number of frames missing, or not the %zu of the configuration",
                         self->count);
     for (size_t i = 0; i < self->count; i++) {
-        const p2p_env own = env_of(self, env, i);
+        const p2p_message_context own = env_of(self, env, i);
 
         P2P_TRY(read_measured(&from, end, &part, &bytes));
         P2P_TRY(p2pi_codec_unframe(self->codec[i], &own, part, bytes, at + P2PI_VARINT_MAX, &bytes));

@@ -93,7 +93,7 @@ p2pi_reals_stage_write(p2pi_real real, p2p_view values, uint8_t *buf)
 }
 
 p2p_status
-p2pi_reals_stage_mean(p2pi_real real, p2p_shape shape, const uint8_t *buf, p2p_vec mean)
+p2pi_reals_stage_mean(p2pi_real real, p2p_vector_shape shape, const uint8_t *buf, p2p_vec mean)
 {
     size_t bad = p2pi_reals_first_bad(real, buf, mean.dim, shape.type);
 

@@ -37,7 +37,7 @@ p2p_status p2pi_reals_frame_read(const p2pi_reals_frame *f, const uint8_t *buf, 
  * does not fit; and their mean from the sum over the nodes, P2P_EPROTO for a sum that is not finite.
  */
 p2p_status p2pi_reals_stage_write(p2pi_real real, p2p_view values, uint8_t *buf);
-p2p_status p2pi_reals_stage_mean(p2pi_real real, p2p_shape shape, const uint8_t *buf, p2p_vec mean);
+p2p_status p2pi_reals_stage_mean(p2pi_real real, p2p_vector_shape shape, const uint8_t *buf, p2p_vec mean);
 
 /** Give decoded values of a scheme to a target, scaled and added as it asks. */
 void p2pi_target_give(const p2pi_target *t, p2p_vec values);

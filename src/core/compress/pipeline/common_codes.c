@@ -54,7 +54,7 @@ p2pi_measure_norm(p2pi_quantiser *self, p2p_view y)
 void
 p2pi_quantiser_dithers(const p2pi_quantiser *q, size_t at, size_t n, double fixed, double *u)
 {
-    if (q->constants.traits & P2P_RANDOM)
+    if (q->constants.traits & P2P_COMPRESSOR_RANDOM)
         p2pi_draw_dithers_at(q->env, q->comp, q->dither, at, (p2p_vec){ u, n, P2P_F64 });
     else
         p2p_vec_fill((p2p_vec){ u, n, P2P_F64 }, fixed);

@@ -54,7 +54,7 @@ round_constants(p2p_compressor_constants *k, p2pi_real real, p2p_dtype type)
 
     if (p2pi_real_unit(p2pi_real_of(type)) >= unit)
         return;
-    k->traits &= ~(unsigned)P2P_LOSSLESS;
+    k->traits &= ~(unsigned)P2P_COMPRESSOR_LOSSLESS;
     k->omega = (1 + k->omega) * (1 + unit * unit) - 1;
     k->delta *= 1 - unit * unit;
     k->bias += unit;
@@ -68,22 +68,23 @@ combined_constants(const p2p_compressor_constants *a, const p2p_compressor_const
 {
     p2p_compressor_constants k = P2PI_NO_CONSTANTS;
 
-    k.traits =
-        (a->traits & (P2P_SPARSE | P2P_SHARED | P2P_RANDOM | P2P_STATEFUL | P2P_ADAPTIVE)) | (b->traits & P2P_RANDOM);
+    k.traits = (a->traits & (P2P_COMPRESSOR_SPARSE | P2P_COMPRESSOR_SHARED | P2P_COMPRESSOR_RANDOM |
+                             P2P_COMPRESSOR_STATEFUL | P2P_COMPRESSOR_ADAPTIVE)) |
+               (b->traits & P2P_COMPRESSOR_RANDOM);
     k.traits |= p2pi_correlation(a);
-    if (a->traits & b->traits & P2P_UNBIASED) {
-        k.traits |= P2P_UNBIASED;
+    if (a->traits & b->traits & P2P_COMPRESSOR_UNBIASED) {
+        k.traits |= P2P_COMPRESSOR_UNBIASED;
         k.omega = (1 + a->omega) * (1 + b->omega) - 1;
-    } else if (a->traits & b->traits & P2P_CONTRACTIVE) {
-        k.traits |= P2P_CONTRACTIVE;
+    } else if (a->traits & b->traits & P2P_COMPRESSOR_CONTRACTIVE) {
+        k.traits |= P2P_COMPRESSOR_CONTRACTIVE;
         k.delta = a->delta * b->delta;
-    } else if ((a->traits & P2P_CONTRACTIVE) && (b->traits & P2P_UNBIASED)) {
+    } else if ((a->traits & P2P_COMPRESSOR_CONTRACTIVE) && (b->traits & P2P_COMPRESSOR_UNBIASED)) {
         info->moment = 1 + b->omega;
         info->gain = a->delta;
-        k.bias = a->traits & P2P_RANDOM ? a->bias : sqrt(1 - a->delta);
-        k.variance = (a->traits & P2P_RANDOM ? a->variance : 0) + b->omega;
+        k.bias = a->traits & P2P_COMPRESSOR_RANDOM ? a->bias : sqrt(1 - a->delta);
+        k.variance = (a->traits & P2P_COMPRESSOR_RANDOM ? a->variance : 0) + b->omega;
         if (b->omega < 1) {
-            k.traits |= P2P_CONTRACTIVE;
+            k.traits |= P2P_COMPRESSOR_CONTRACTIVE;
             k.delta = a->delta * (1 - b->omega);
         }
     }
@@ -103,7 +104,7 @@ fill_constants(p2pi_pipeline_work *p, p2pi_codec *c)
         round_constants(&k, p->s->real, c->shape.type);
     } else
         k = p->q->constants;
-    if (k.traits & P2P_UNBIASED) {
+    if (k.traits & P2P_COMPRESSOR_UNBIASED) {
         c->info.moment = 1 + k.omega;
         c->info.gain = 1;
     }
@@ -174,8 +175,8 @@ static bool
 has_fixed_layout(const p2pi_pipeline_work *p)
 {
     if (p->s == NULL)
-        return (p->q->constants.traits & P2P_ADDITIVE) != 0;
-    return p->q == NULL && (p->s->constants.traits & P2P_LINEAR) != 0;
+        return (p->q->constants.traits & P2P_COMPRESSOR_ADDITIVE) != 0;
+    return p->q == NULL && (p->s->constants.traits & P2P_COMPRESSOR_LINEAR) != 0;
 }
 
 /* The last part reads its shared options from `last`. */
@@ -245,7 +246,7 @@ p2pi_private_open(p2pi_sparsifier *self)
 {
     self->most = self->shape.dim;
     self->sent = true;
-    self->constants.traits = P2P_STATEFUL;
+    self->constants.traits = P2P_COMPRESSOR_STATEFUL;
     return P2P_OK;
 }
 

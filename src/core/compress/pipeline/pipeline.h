@@ -36,9 +36,9 @@ typedef struct {
     void *clean; /* dim entries: a copy of x, if it has denormals or -0 */
     void *value; /* `most` entries: what the sparsifier kept */
     uint32_t *index, *symbol;
-    p2p_env env;            /* of the current message */
-    p2p_view given;         /* collective execution: x, for the residual */
-    const uint8_t *reduced; /* collective execution: what the reduction delivered, the caller's until finish */
+    p2p_message_context env; /* of the current message */
+    p2p_view given;          /* collective execution: x, for the residual */
+    const uint8_t *reduced;  /* collective execution: what the reduction delivered, the caller's until finish */
 } p2pi_pipeline_work;
 
 /** What one vector becomes before it is written; scales, symbols and the support are in the scratch. */
@@ -70,7 +70,8 @@ p2pi_pipeline_inputs(const p2pi_pipeline_work *p, const p2pi_codec *c, size_t n)
  * Clean x, pick what is kept, measure it for the quantiser. P2P_EINVAL: an entry is not finite, a norm does not fit,
  * env has no scale.
  */
-p2p_status p2pi_pipeline_prepare(p2pi_pipeline_work *p, p2p_view x, const p2p_env *env, p2pi_pipeline_content *m);
+p2p_status p2pi_pipeline_prepare(p2pi_pipeline_work *p, p2p_view x, const p2p_message_context *env,
+                                 p2pi_pipeline_content *m);
 
 /** Compute the scales of m->values. P2P_EINVAL: a scale does not fit its wire format. */
 p2p_status p2pi_pipeline_measure(const p2pi_pipeline_work *p, p2pi_pipeline_content *m);
@@ -107,23 +108,23 @@ bool p2pi_sparse_form_hopeless(size_t dim, const p2pi_symbol_counts *counts, con
 void p2pi_pipeline_set_stages(p2pi_codec *c);
 
 /* pipeline_encode.c, pipeline_decode.c, pipeline_frame.c, pipeline_collective.c: the scheme's functions. */
-p2p_status p2pi_pipeline_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *len);
-p2p_status p2pi_pipeline_decode(p2pi_codec *c, const p2p_env *env, const uint8_t *buf, size_t len,
+p2p_status p2pi_pipeline_encode(p2pi_codec *c, p2p_view x, const p2p_message_context *env, uint8_t *buf, size_t *len);
+p2p_status p2pi_pipeline_decode(p2pi_codec *c, const p2p_message_context *env, const uint8_t *buf, size_t len,
                                 const p2pi_target *t);
-p2p_status p2pi_pipeline_frame(p2pi_codec *c, const p2p_env *env, const uint8_t *lean, size_t len, uint8_t *buf,
-                               size_t *frame_len);
-p2p_status p2pi_pipeline_unframe(p2pi_codec *c, const p2p_env *env, const uint8_t *frame, size_t len, uint8_t *buf,
-                                 size_t *lean_len);
+p2p_status p2pi_pipeline_frame(p2pi_codec *c, const p2p_message_context *env, const uint8_t *lean, size_t len,
+                               uint8_t *buf, size_t *frame_len);
+p2p_status p2pi_pipeline_unframe(p2pi_codec *c, const p2p_message_context *env, const uint8_t *frame, size_t len,
+                                 uint8_t *buf, size_t *lean_len);
 
-p2p_status p2pi_pipeline_emit(p2pi_codec *c, size_t stage, p2p_view x, const p2p_env *env, uint8_t *buf);
-p2p_status p2pi_pipeline_absorb(p2pi_codec *c, size_t stage, const p2p_env *env, const uint8_t *buf);
-p2p_status p2pi_pipeline_finish(p2pi_codec *c, const p2p_env *env, p2p_vec y, p2p_vec residual);
+p2p_status p2pi_pipeline_emit(p2pi_codec *c, size_t stage, p2p_view x, const p2p_message_context *env, uint8_t *buf);
+p2p_status p2pi_pipeline_absorb(p2pi_codec *c, size_t stage, const p2p_message_context *env, const uint8_t *buf);
+p2p_status p2pi_pipeline_finish(p2pi_codec *c, const p2p_message_context *env, p2p_vec y, p2p_vec residual);
 
 /** Whether this configuration writes messages with these flags. P2P_EPROTO. */
 p2p_status p2pi_pipeline_check_flags(const p2pi_pipeline_work *p, unsigned flags);
 
 /** Set the env of the next message. P2P_EINVAL: a part needs its scale, which is not a positive normal number. */
-p2p_status p2pi_pipeline_begin(p2pi_pipeline_work *p, const p2p_env *env);
+p2p_status p2pi_pipeline_begin(p2pi_pipeline_work *p, const p2p_message_context *env);
 
 /** Turn the n symbols of the sparse form (the non-zero ones, less 1) into the symbols of all d entries. */
 void p2pi_symbols_expand(uint32_t *symbol, const uint32_t *index, size_t n, size_t d);

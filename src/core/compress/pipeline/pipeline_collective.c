@@ -62,7 +62,7 @@ pack_symbols(const p2pi_pipeline_work *p, const p2pi_stage *s, uint8_t *buf)
 }
 
 p2p_status
-p2pi_pipeline_emit(p2pi_codec *c, size_t stage, p2p_view x, const p2p_env *env, uint8_t *buf)
+p2pi_pipeline_emit(p2pi_codec *c, size_t stage, p2p_view x, const p2p_message_context *env, uint8_t *buf)
 {
     p2pi_pipeline_work *p = c->work;
     p2pi_pipeline_content m;
@@ -79,7 +79,7 @@ p2pi_pipeline_emit(p2pi_codec *c, size_t stage, p2p_view x, const p2p_env *env, 
 }
 
 p2p_status
-p2pi_pipeline_absorb(p2pi_codec *c, size_t stage, const p2p_env *env, const uint8_t *buf)
+p2pi_pipeline_absorb(p2pi_codec *c, size_t stage, const p2p_message_context *env, const uint8_t *buf)
 {
     p2pi_pipeline_work *p = c->work;
     const p2pi_stage *s = &c->info.stage[stage];
@@ -149,7 +149,7 @@ finish_identity(const p2pi_codec *c, p2p_vec y, p2p_vec residual)
 }
 
 p2p_status
-p2pi_pipeline_finish(p2pi_codec *c, const p2p_env *env, p2p_vec y, p2p_vec residual)
+p2pi_pipeline_finish(p2pi_codec *c, const p2p_message_context *env, p2p_vec y, p2p_vec residual)
 {
     p2pi_pipeline_work *p = c->work;
     p2pi_chunk chunk;

@@ -11,7 +11,7 @@
 
 /* Stores the round's environment. If a part uses its scale s, both s and 1 / s must be normal numbers. */
 p2p_status
-p2pi_pipeline_begin(p2pi_pipeline_work *p, const p2p_env *env)
+p2pi_pipeline_begin(p2pi_pipeline_work *p, const p2p_message_context *env)
 {
     const p2p_dtype type = p->q != NULL ? p->q->shape.type : p->s->shape.type;
     double s = env->scale;
@@ -111,7 +111,7 @@ p2pi_pipeline_measure(const p2pi_pipeline_work *p, p2pi_pipeline_content *m)
 }
 
 p2p_status
-p2pi_pipeline_prepare(p2pi_pipeline_work *p, p2p_view x, const p2p_env *env, p2pi_pipeline_content *m)
+p2pi_pipeline_prepare(p2pi_pipeline_work *p, p2p_view x, const p2p_message_context *env, p2pi_pipeline_content *m)
 {
     memset(m, 0, sizeof *m);
     P2P_TRY(p2pi_pipeline_begin(p, env));

@@ -75,7 +75,7 @@ encode_at_once(p2pi_pipeline_work *p, p2p_view x, uint8_t *buf, size_t *len)
 }
 
 p2p_status
-p2pi_pipeline_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *len)
+p2pi_pipeline_encode(p2pi_codec *c, p2p_view x, const p2p_message_context *env, uint8_t *buf, size_t *len)
 {
     p2pi_pipeline_work *p = c->work;
     p2pi_pipeline_content m;

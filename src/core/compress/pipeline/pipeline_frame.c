@@ -35,7 +35,7 @@ typedef struct {
 /* Returns the number of values in a message without a count: the dimension, or the size of the support drawn from
  * env. */
 static size_t
-implied_values(p2pi_pipeline_work *p, const p2pi_codec *c, const p2p_env *env)
+implied_values(p2pi_pipeline_work *p, const p2pi_codec *c, const p2p_message_context *env)
 {
     p2p_view none = { NULL, c->shape.dim, c->shape.type };
 
@@ -47,7 +47,7 @@ implied_values(p2pi_pipeline_work *p, const p2pi_codec *c, const p2p_env *env)
 
 /* n is the count stated in the message, and is used only if the message sends its indices. */
 static implied
-implied_by(p2pi_pipeline_work *p, const p2pi_codec *c, const p2p_env *env, unsigned flags, size_t n)
+implied_by(p2pi_pipeline_work *p, const p2pi_codec *c, const p2p_message_context *env, unsigned flags, size_t n)
 {
     size_t values = flags & P2PI_FLAG_SPARSE ? n : implied_values(p, c, env);
     size_t inputs = p2pi_pipeline_inputs(p, c, values);
@@ -62,7 +62,7 @@ implied_by(p2pi_pipeline_work *p, const p2pi_codec *c, const p2p_env *env, unsig
 }
 
 p2p_status
-p2pi_pipeline_frame(p2pi_codec *c, const p2p_env *env, const uint8_t *lean, size_t len, uint8_t *buf,
+p2pi_pipeline_frame(p2pi_codec *c, const p2p_message_context *env, const uint8_t *lean, size_t len, uint8_t *buf,
                     size_t *frame_len)
 {
     p2pi_pipeline_work *p = c->work;
@@ -101,7 +101,7 @@ p2pi_pipeline_frame(p2pi_codec *c, const p2p_env *env, const uint8_t *lean, size
 /* Converts a frame's body to a lean message. The numbers of parameters and scales are checked last, because they
  * depend on the number of values, which follows them. */
 static p2p_status
-strip_body(p2pi_pipeline_work *p, p2pi_codec *c, const p2p_env *env, unsigned flags, const uint8_t *at,
+strip_body(p2pi_pipeline_work *p, p2pi_codec *c, const p2p_message_context *env, unsigned flags, const uint8_t *at,
            const uint8_t *end, uint8_t *buf, size_t *lean_len)
 {
     const uint8_t *scale;
@@ -146,7 +146,7 @@ strip_body(p2pi_pipeline_work *p, p2pi_codec *c, const p2p_env *env, unsigned fl
 }
 
 p2p_status
-p2pi_pipeline_unframe(p2pi_codec *c, const p2p_env *env, const uint8_t *frame, size_t len, uint8_t *buf,
+p2pi_pipeline_unframe(p2pi_codec *c, const p2p_message_context *env, const uint8_t *frame, size_t len, uint8_t *buf,
                       size_t *lean_len)
 {
     p2pi_pipeline_work *p = c->work;

@@ -23,7 +23,7 @@ p2pi_sparsifier_open(p2pi_pipeline_work *p, const p2pi_codec *c, const p2pi_choi
         return P2P_ENOMEM;
     P2P_TRY(s->vt->open(s));
     if (!s->everything)
-        s->constants.traits |= P2P_SPARSE | (s->sent ? 0 : P2P_SHARED);
+        s->constants.traits |= P2P_COMPRESSOR_SPARSE | (s->sent ? 0 : P2P_COMPRESSOR_SHARED);
     return P2P_OK;
 }
 
@@ -32,7 +32,7 @@ check_options(const p2pi_quantiser *q)
 {
     const p2pi_code code = q->code;
 
-    if (q->dither != P2PI_DITHER_BITS && !(q->constants.traits & P2P_RANDOM))
+    if (q->dither != P2PI_DITHER_BITS && !(q->constants.traits & P2P_COMPRESSOR_RANDOM))
         return p2p_fail(P2P_EINVAL, "compressor \"%s\": dither requires round=random", q->name);
     if ((code == P2PI_CODE_TRIT || code == P2PI_CODE_TRITZ) && q->largest > 2)
         return p2p_fail(P2P_EINVAL, "compressor \"%s\": code=%s supports symbols up to 2, not %u", q->name,

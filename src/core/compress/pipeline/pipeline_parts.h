@@ -24,23 +24,23 @@
 typedef struct {
     const struct p2pi_sparsifier_vt *vt;
     const void *param;
-    p2p_shape shape;
+    p2p_vector_shape shape;
     unsigned comp;
     p2pi_arena *arena;
-    const p2p_env *env;   /* of the current message */
-    size_t least, most;   /* entries it keeps */
-    bool counted_as_most; /* papers count the bits of `most` entries, whatever is sent */
-    bool number_counts;   /* papers count 32 bits for how many are sent */
-    bool everything;      /* all entries, in order: pick is not asked */
-    bool needs_scale;     /* uses env->scale */
-    bool sent;            /* the support travels; otherwise it follows from env and x is not looked at */
-    bool picks_raw;       /* pick accepts any x. If x has entries that are not finite, it picks one of them */
-    double factor;        /* of the kept entries; 1 unless open or pick sets it */
+    const p2p_message_context *env; /* of the current message */
+    size_t least, most;             /* entries it keeps */
+    bool counted_as_most;           /* papers count the bits of `most` entries, whatever is sent */
+    bool number_counts;             /* papers count 32 bits for how many are sent */
+    bool everything;                /* all entries, in order: pick is not asked */
+    bool needs_scale;               /* uses env->scale */
+    bool sent;                      /* the support travels; otherwise it follows from env and x is not looked at */
+    bool picks_raw; /* pick accepts any x. If x has entries that are not finite, it picks one of them */
+    double factor;  /* of the kept entries; 1 unless open or pick sets it */
     p2pi_index_mode index;
     p2pi_real real; /* of values that no quantiser follows */
     size_t states;
     p2pi_codec_state state[P2PI_STATES_MAX];
-    p2p_compressor_constants constants; /* the pipeline adds P2P_SPARSE and P2P_SHARED */
+    p2p_compressor_constants constants; /* the pipeline adds P2P_COMPRESSOR_SPARSE and P2P_COMPRESSOR_SHARED */
     void *work;
 } p2pi_sparsifier;
 
@@ -62,13 +62,13 @@ enum { P2PI_PARAMS_MAX = 4 };
 typedef struct {
     const struct p2pi_quantiser_vt *vt;
     const void *param;
-    p2p_shape shape; /* dim: the most values it is given */
+    p2p_vector_shape shape; /* dim: the most values it is given */
     unsigned comp;
     p2pi_arena *arena;
-    const p2p_env *env; /* of the current message */
-    const char *name;   /* for errors */
-    size_t scales;      /* their number, if it does not depend on the number of values */
-    double *scale;      /* of the current message; the pipeline provides the memory */
+    const p2p_message_context *env; /* of the current message */
+    const char *name;               /* for errors */
+    size_t scales;                  /* their number, if it does not depend on the number of values */
+    double *scale;                  /* of the current message; the pipeline provides the memory */
     /* A message is refused if a scale can decode to an infinite entry. The largest magnitude follows from one of: */
     uint32_t levels; /* if not 0, a value is its zigzag code times scale / levels */
     double reach;    /* otherwise, the largest magnitude for scale 1; default 1 */
@@ -159,7 +159,7 @@ p2pi_quantiser_symbols(const p2pi_quantiser *q, size_t k)
 /** Whether all values that a scale can decode to are finite in the element type. */
 bool p2pi_scale_fits(const p2pi_quantiser *q, double scale);
 
-/** The dithers of entries at .. at + n - 1. A quantiser without P2P_RANDOM gets the number `fixed` instead. */
+/** The dithers of entries at .. at + n - 1. A quantiser without P2P_COMPRESSOR_RANDOM gets the number `fixed` instead. */
 void p2pi_quantiser_dithers(const p2pi_quantiser *q, size_t at, size_t n, double fixed, double *u);
 
 /** For use in vtables: the only scale is the norm, rounded up. */

@@ -28,7 +28,7 @@ bounded_open(p2pi_quantiser *self)
     self->param_value[0] = bits;
     self->largest = (UINT32_C(1) << bits) - 1;
     self->needs_scale = self->plain_symbols = true;
-    self->constants.traits = P2P_ABSOLUTE | P2P_ADDITIVE;
+    self->constants.traits = P2P_COMPRESSOR_ABSOLUTE | P2P_COMPRESSOR_ADDITIVE;
     self->constants.error2 = (double)self->shape.dim * ldexp(1, -2 * (int)bits);
     self->constants.range = 1;
     return P2P_OK;

@@ -41,7 +41,7 @@ format_of(const p2pi_quantiser *self)
 static void
 fp_constants(p2pi_quantiser *self, const fp_param *o)
 {
-    self->constants.traits = o->round == ROUND_RANDOM ? P2P_RANDOM : 0;
+    self->constants.traits = o->round == ROUND_RANDOM ? P2P_COMPRESSOR_RANDOM : 0;
     if (o->type == TYPE_BF16 && self->shape.type == P2P_F32 && o->round == ROUND_NEAR)
         p2pi_contractive(&self->constants, 1 - ldexp(1, -16));
 }
@@ -113,7 +113,7 @@ real_of(const p2pi_quantiser *self)
 static bool
 fp_pack(const p2pi_quantiser *self, p2p_view y, uint8_t *fields)
 {
-    return !(self->constants.traits & P2P_RANDOM) && p2pi_halves_store(real_of(self), y, fields);
+    return !(self->constants.traits & P2P_COMPRESSOR_RANDOM) && p2pi_halves_store(real_of(self), y, fields);
 }
 
 /* A fast path that decodes 16-bit fields straight into the target. Returns false if it does not apply. */

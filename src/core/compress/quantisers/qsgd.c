@@ -44,7 +44,7 @@ qsgd_constants(p2pi_quantiser *self, const quantisation *w)
     else if (w->round == ROUND_NEAR && w->norm == NORM_INF)
         p2pi_contractive(k, 4 * s * s / (4 * s * s + b - 1));
     if (w->norm == NORM_INF)
-        k->traits |= P2P_MAX_NORM;
+        k->traits |= P2P_COMPRESSOR_MAX_NORM;
 }
 
 static p2p_status

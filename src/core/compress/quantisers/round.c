@@ -26,11 +26,11 @@ round_open(p2pi_quantiser *self)
     self->largest = 2 * (uint32_t)o->limit;
     self->signed_codes = true;
     self->needs_scale = self->plain_symbols = true;
-    self->constants.traits = P2P_ABSOLUTE | P2P_ADDITIVE;
+    self->constants.traits = P2P_COMPRESSOR_ABSOLUTE | P2P_COMPRESSOR_ADDITIVE;
     self->constants.error2 = d * o->step * o->step / 4;
     self->constants.range = o->step * ((double)o->limit + (o->round == ROUND_NEAR ? 0.5 : 0));
     if (o->round == ROUND_RANDOM)
-        self->constants.traits |= P2P_RANDOM;
+        self->constants.traits |= P2P_COMPRESSOR_RANDOM;
     self->symbol_bits = log2((double)self->largest + 1);
     return P2P_OK;
 }

@@ -35,7 +35,7 @@ sign_open(p2pi_quantiser *self)
     if (o->norm == NORM_L1)
         p2pi_contractive(&self->constants, 1 / (double)self->shape.dim);
     else if (o->norm == NORM_NONE)
-        self->constants.traits = P2P_ADDITIVE;
+        self->constants.traits = P2P_COMPRESSOR_ADDITIVE;
     self->scales = o->norm != NORM_NONE;
     return P2P_OK;
 }

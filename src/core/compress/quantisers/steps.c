@@ -138,7 +138,7 @@ measure(const p2pi_codec *c, p2p_view x, uint8_t *buf)
 
 /* A message holds the block norms, and then a sign bit and a level of at most ceil(1 / h_j) for each entry. */
 static p2p_status
-steps_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *len)
+steps_encode(p2pi_codec *c, p2p_view x, const p2p_message_context *env, uint8_t *buf, size_t *len)
 {
     const stepping *self = c->work;
     const p2pi_steps_param *o = c->part[0].param;
@@ -162,7 +162,7 @@ steps_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t
 }
 
 static p2p_status
-steps_decode(p2pi_codec *c, const p2p_env *env, const uint8_t *buf, size_t len, const p2pi_target *t)
+steps_decode(p2pi_codec *c, const p2p_message_context *env, const uint8_t *buf, size_t len, const p2pi_target *t)
 {
     const stepping *self = c->work;
     const p2pi_steps_param *o = c->part[0].param;

@@ -13,7 +13,7 @@ identity_open(p2pi_sparsifier *self)
 {
     self->least = self->most = self->shape.dim;
     self->everything = true;
-    self->constants.traits = P2P_UNBIASED | P2P_LINEAR | P2P_LOSSLESS;
+    self->constants.traits = P2P_COMPRESSOR_UNBIASED | P2P_COMPRESSOR_LINEAR | P2P_COMPRESSOR_LOSSLESS;
     self->constants.omega = 0;
     p2pi_contractive(&self->constants, 1);
     return P2P_OK;

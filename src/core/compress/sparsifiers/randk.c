@@ -17,9 +17,9 @@ typedef struct {
 static void
 randk_constants(p2pi_sparsifier *self, const randk_param *o, double share)
 {
-    self->constants.traits = P2P_RANDOM;
+    self->constants.traits = P2P_COMPRESSOR_RANDOM;
     if (o->shared)
-        self->constants.traits |= P2P_LINEAR;
+        self->constants.traits |= P2P_COMPRESSOR_LINEAR;
     if (o->scale)
         p2pi_unbiased(&self->constants, 1 / share - 1);
     else

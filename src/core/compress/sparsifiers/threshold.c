@@ -28,7 +28,7 @@ threshold_open(p2pi_sparsifier *self)
     self->sent = true;
     self->needs_scale = o->rel == 0;
     if (self->needs_scale) {
-        self->constants.traits = P2P_ABSOLUTE;
+        self->constants.traits = P2P_COMPRESSOR_ABSOLUTE;
         self->constants.error2 = d * o->lambda * o->lambda;
         self->constants.range = INFINITY;
     } else

@@ -33,7 +33,9 @@ open_feedback(p2pi_codec *c)
                         c->part[0].member->entry.name);
     p2pi_inherit_info(c);
     c->info.moment = c->info.gain = NAN;
-    c->info.constants.traits = P2P_STATEFUL | (inner & (P2P_SPARSE | P2P_SHARED | P2P_RANDOM | P2P_LOSSLESS));
+    c->info.constants.traits =
+        P2P_COMPRESSOR_STATEFUL |
+        (inner & (P2P_COMPRESSOR_SPARSE | P2P_COMPRESSOR_SHARED | P2P_COMPRESSOR_RANDOM | P2P_COMPRESSOR_LOSSLESS));
     c->info.constants.traits |= p2pi_correlation(&c->operand[0]->info.constants);
     return P2P_OK;
 }
@@ -45,7 +47,7 @@ ef14_open(p2pi_codec *c, p2pi_arena *arena)
 {
     const unsigned traits = c->operand[0]->info.constants.traits;
 
-    if ((traits & P2P_UNBIASED) && !(traits & P2P_CONTRACTIVE))
+    if ((traits & P2P_COMPRESSOR_UNBIASED) && !(traits & P2P_COMPRESSOR_CONTRACTIVE))
         return p2p_fail(
             P2P_EINVAL,
             "compressor \"ef14\": the error memory grows with an unbiased compressor; write ef14(scaled(C))");
@@ -55,7 +57,7 @@ ef14_open(p2pi_codec *c, p2pi_arena *arena)
 }
 
 static p2p_status
-ef14_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *len)
+ef14_encode(p2pi_codec *c, p2p_view x, const p2p_message_context *env, uint8_t *buf, size_t *len)
 {
     return p2pi_error_memory_encode(c->work, 1, c, x, env, buf, len);
 }
@@ -68,7 +70,7 @@ ef21_open(p2pi_codec *c, p2pi_arena *arena)
     P2P_TRY(open_feedback(c));
     references *f = c->work;
 
-    c->info.constants.traits = (c->info.constants.traits & ~(unsigned)P2P_SPARSE) | P2P_TRACKED;
+    c->info.constants.traits = (c->info.constants.traits & ~(unsigned)P2P_COMPRESSOR_SPARSE) | P2P_COMPRESSOR_TRACKED;
     p2pi_scratch_vector(c, arena, &f->scratch);
     f->sent = p2pi_keep_state(c, "g", p2pi_take_vector(c, arena));
     f->received = p2pi_keep_state(c, "received", p2pi_take_vector(c, arena));
@@ -76,7 +78,7 @@ ef21_open(p2pi_codec *c, p2pi_arena *arena)
 }
 
 static p2p_status
-ef21_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *len)
+ef21_encode(p2pi_codec *c, p2p_view x, const p2p_message_context *env, uint8_t *buf, size_t *len)
 {
     references *f = c->work;
     const p2pi_target add = { .y = f->sent, .add = true, .a = 1, .factor = 1, .trusted = true };
@@ -88,7 +90,7 @@ ef21_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t 
 
 /* The new g is computed in scratch memory, so that a message which would make it overflow changes nothing. */
 static p2p_status
-ef21_decode(p2pi_codec *c, const p2p_env *env, const uint8_t *buf, size_t len, const p2pi_target *t)
+ef21_decode(p2pi_codec *c, const p2p_message_context *env, const uint8_t *buf, size_t len, const p2pi_target *t)
 {
     references *f = c->work;
     p2pi_target next = { .y = f->scratch, .add = true, .a = 1, .factor = 1, .trusted = t->trusted };

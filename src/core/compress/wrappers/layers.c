@@ -126,14 +126,14 @@ fit_operand(const p2pi_codec *c, const p2pi_layer_table *table, size_t i, char *
 static p2p_status
 open_layer(layering *w, p2pi_codec *c, size_t i, p2pi_arena *arena)
 {
-    const p2p_shape shape = { p2pi_layer_size(&w->table.layer[i]), c->shape.type, c->shape.nodes };
+    const p2p_vector_shape shape = { p2pi_layer_size(&w->table.layer[i]), c->shape.type, c->shape.nodes };
     char spec[P2PI_SPEC_MAX] = "";
 
     P2P_TRY(fit_operand(c, &w->table, i, spec, sizeof spec, arena));
     if (uses_known_layers(c) && w->table.count == c->layers.count)
         P2P_TRY(p2pi_narrow_spec((p2pi_layers){ &c->layers.at[i], 1 }, spec, sizeof spec));
     P2P_TRY(p2pi_codec_open(&w->parts.codec[i], spec, &shape, arena));
-    if (w->parts.codec[i]->info.constants.traits & P2P_STATEFUL)
+    if (w->parts.codec[i]->info.constants.traits & P2P_COMPRESSOR_STATEFUL)
         return p2p_fail(P2P_EINVAL, "compressor \"layers\": cannot wrap a compressor with memory; put the memory "
                                     "outside, as in ef14(layers(C,sizes=..))");
     return P2P_OK;
@@ -172,7 +172,7 @@ fill_constants(const layering *w, p2p_compressor_constants *k)
     for (size_t i = 1; i < w->table.count; i++) {
         const p2p_compressor_constants *l = &w->parts.codec[i]->info.constants;
 
-        k->traits = (k->traits & l->traits) | ((k->traits | l->traits) & P2P_RANDOM);
+        k->traits = (k->traits & l->traits) | ((k->traits | l->traits) & P2P_COMPRESSOR_RANDOM);
         k->omega = l->omega > k->omega ? l->omega : k->omega;
         k->delta = l->delta < k->delta ? l->delta : k->delta;
         k->bias = isnan(l->bias) || l->bias > k->bias ? l->bias : k->bias;
@@ -183,7 +183,8 @@ fill_constants(const layering *w, p2p_compressor_constants *k)
     }
     for (size_t i = 0; i < w->table.count; i++)
         k->traits |= p2pi_correlation(&w->parts.codec[i]->info.constants);
-    k->traits &= ~(unsigned)(P2P_LINEAR | P2P_ADDITIVE | P2P_SPARSE | P2P_SHARED);
+    k->traits &=
+        ~(unsigned)(P2P_COMPRESSOR_LINEAR | P2P_COMPRESSOR_ADDITIVE | P2P_COMPRESSOR_SPARSE | P2P_COMPRESSOR_SHARED);
 }
 
 static p2p_status
@@ -194,15 +195,15 @@ layers_open(p2pi_codec *c, p2pi_arena *arena)
     P2P_TRY(open_layers(w, c, arena));
     p2pi_container_set_bounds(&w->parts, &c->info);
     fill_constants(w, &c->info.constants);
-    c->info.moment = c->info.constants.traits & P2P_UNBIASED ? 1 + c->info.constants.omega : NAN;
-    c->info.gain = c->info.constants.traits & P2P_UNBIASED ? 1 : NAN;
+    c->info.moment = c->info.constants.traits & P2P_COMPRESSOR_UNBIASED ? 1 + c->info.constants.omega : NAN;
+    c->info.gain = c->info.constants.traits & P2P_COMPRESSOR_UNBIASED ? 1 : NAN;
     return P2P_OK;
 }
 
 /* ---- messages */
 
 static p2p_status
-layers_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *len)
+layers_encode(p2pi_codec *c, p2p_view x, const p2p_message_context *env, uint8_t *buf, size_t *len)
 {
     const layering *w = c->work;
     uint8_t *at = buf;
@@ -220,7 +221,7 @@ layers_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_
 }
 
 static p2p_status
-decode_each(const layering *w, const p2p_env *env, const uint8_t *buf, size_t len, p2pi_target t)
+decode_each(const layering *w, const p2p_message_context *env, const uint8_t *buf, size_t len, p2pi_target t)
 {
     const uint8_t *end = buf + len;
     const p2p_vec y = t.y;
@@ -235,7 +236,7 @@ decode_each(const layering *w, const p2p_env *env, const uint8_t *buf, size_t le
 
 /* All layers are checked before the first one is written. */
 static p2p_status
-layers_decode(p2pi_codec *c, const p2p_env *env, const uint8_t *buf, size_t len, const p2pi_target *t)
+layers_decode(p2pi_codec *c, const p2p_message_context *env, const uint8_t *buf, size_t len, const p2pi_target *t)
 {
     p2pi_target checked = *t;
 

@@ -61,7 +61,7 @@ fold(double *z, size_t dim)
  * first.
  */
 static void
-transform_block(const p2pi_codec *c, const p2p_env *env, size_t pass, bool is_inverse, double *z)
+transform_block(const p2pi_codec *c, const p2p_message_context *env, size_t pass, bool is_inverse, double *z)
 {
     const size_t n = ((const rotated_work *)c->work)->block;
     double *block = pass == 1 ? z + c->shape.dim - n : z;
@@ -77,7 +77,7 @@ transform_block(const p2pi_codec *c, const p2p_env *env, size_t pass, bool is_in
 
 /* v = factor R v, or factor R' v. Overlapping blocks avoid padding, which would lengthen the message. */
 static void
-rotate(const p2pi_codec *c, const p2p_env *env, bool is_inverse, double factor, p2p_vec v)
+rotate(const p2pi_codec *c, const p2p_message_context *env, bool is_inverse, double factor, p2p_vec v)
 {
     const p2p_vec z = v.type == P2P_F64 ? v : ((const rotated_work *)c->work)->wide;
 
@@ -140,7 +140,7 @@ bias_correction(const p2pi_codec *c)
     const p2p_compressor_constants *inner = &c->operand[0]->info.constants;
     double kept;
 
-    if (inner->traits & P2P_UNBIASED)
+    if (inner->traits & P2P_COMPRESSOR_UNBIASED)
         return 1;
     kept = p2p_vec_dot(p2p_view_of(w->decoded), p2p_view_of(w->z)) / (double)c->shape.dim;
     kept = fmax(kept, inner->delta / 2);
@@ -150,10 +150,10 @@ bias_correction(const p2pi_codec *c)
 /* ---- messages */
 
 static p2p_status
-decode_operand(const p2pi_codec *c, const p2p_env *env, const uint8_t *buf, size_t len, bool trusted)
+decode_operand(const p2pi_codec *c, const p2p_message_context *env, const uint8_t *buf, size_t len, bool trusted)
 {
     const rotated_work *w = c->work;
-    p2p_env inner = *env;
+    p2p_message_context inner = *env;
 
     inner.scale = w->scale;
     return p2pi_codec_decode(
@@ -162,10 +162,10 @@ decode_operand(const p2pi_codec *c, const p2p_env *env, const uint8_t *buf, size
 }
 
 static p2p_status
-rotated_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size_t *len)
+rotated_encode(p2pi_codec *c, p2p_view x, const p2p_message_context *env, uint8_t *buf, size_t *len)
 {
     const rotated_work *w = c->work;
-    p2p_env inner = *env;
+    p2p_message_context inner = *env;
     double rms, factor;
 
     P2P_TRY(p2pi_clean_input(x, w->z));
@@ -187,7 +187,7 @@ rotated_encode(p2pi_codec *c, p2p_view x, const p2p_env *env, uint8_t *buf, size
 }
 
 static p2p_status
-rotated_decode(p2pi_codec *c, const p2p_env *env, const uint8_t *buf, size_t len, const p2pi_target *t)
+rotated_decode(p2pi_codec *c, const p2p_message_context *env, const uint8_t *buf, size_t len, const p2pi_target *t)
 {
     const rotated_work *w = c->work;
     double factor;
@@ -218,12 +218,12 @@ declare_constants(p2pi_codec *c)
     p2p_compressor_constants *k = &c->info.constants;
 
     *k = P2PI_NO_CONSTANTS;
-    k->traits = P2P_RANDOM | (inner->traits & (P2P_STATEFUL | P2P_ADAPTIVE));
+    k->traits = P2P_COMPRESSOR_RANDOM | (inner->traits & (P2P_COMPRESSOR_STATEFUL | P2P_COMPRESSOR_ADAPTIVE));
     k->bits_nominal = inner->bits_nominal + 8 * FACTOR_BYTES;
-    if (inner->traits & P2P_UNBIASED)
+    if (inner->traits & P2P_COMPRESSOR_UNBIASED)
         p2pi_unbiased(k, inner->omega);
     c->info.moment = 1 + k->omega;
-    c->info.gain = inner->traits & P2P_UNBIASED ? 1 : NAN;
+    c->info.gain = inner->traits & P2P_COMPRESSOR_UNBIASED ? 1 : NAN;
 }
 
 static p2p_status

@@ -21,7 +21,7 @@ scaled_open(p2pi_codec *c, p2pi_arena *arena)
 {
     const scaled_param *o = c->part[0].param;
     const p2pi_codec_info *inner = &c->operand[0]->info;
-    const bool unbiased = (inner->constants.traits & P2P_UNBIASED) != 0;
+    const bool unbiased = (inner->constants.traits & P2P_COMPRESSOR_UNBIASED) != 0;
     double *factor = c->work;
     p2p_compressor_constants *k = &c->info.constants;
     double delta;
@@ -37,7 +37,8 @@ scaled_open(p2pi_codec *c, p2pi_arena *arena)
     p2pi_inherit_info(c);
     c->info.moment = c->info.gain = NAN;
     delta = (2 * *factor - *factor * *factor * inner->moment) * inner->gain;
-    k->traits = inner->constants.traits & (P2P_SPARSE | P2P_SHARED | P2P_RANDOM | P2P_STATEFUL | P2P_ADAPTIVE);
+    k->traits = inner->constants.traits & (P2P_COMPRESSOR_SPARSE | P2P_COMPRESSOR_SHARED | P2P_COMPRESSOR_RANDOM |
+                                           P2P_COMPRESSOR_STATEFUL | P2P_COMPRESSOR_ADAPTIVE);
     k->traits |= p2pi_correlation(&inner->constants);
     k->omega = k->error2 = k->range = k->delta = NAN;
     k->bias = 1 - *factor + *factor * (unbiased ? 0 : inner->constants.bias);
@@ -48,7 +49,7 @@ scaled_open(p2pi_codec *c, p2pi_arena *arena)
 }
 
 static p2p_status
-scaled_decode(p2pi_codec *c, const p2p_env *env, const uint8_t *buf, size_t len, const p2pi_target *t)
+scaled_decode(p2pi_codec *c, const p2p_message_context *env, const uint8_t *buf, size_t len, const p2pi_target *t)
 {
     p2pi_target inner = *t;
 

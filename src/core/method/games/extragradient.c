@@ -29,13 +29,13 @@ typedef struct {
 /* ---- a round */
 
 static p2p_status
-send_operator(void *instance, p2p_context *m)
+send_operator(void *instance, p2p_method_context *m)
 {
-    return p2p_send(m, ((basic *)instance)->all, p2p_view_of(m->g));
+    return p2p_collective_send(m, ((basic *)instance)->all, p2p_view_of(m->g));
 }
 
 static p2p_status
-end_round(basic *self, p2p_context *m, p2p_vec g)
+end_round(basic *self, p2p_method_context *m, p2p_vec g)
 {
     P2P_TRY(p2pi_prox_step(m, self->has_step2 ? self->step2 : m->step, g, m->x));
     p2pi_restart_end_round(&self->restart, m);
@@ -44,35 +44,35 @@ end_round(basic *self, p2p_context *m, p2p_vec g)
 
 /* The last stage, which updates x. Only popov keeps the operator value for the next round. */
 static p2p_status
-whole_step(void *instance, p2p_context *m)
+whole_step(void *instance, p2p_method_context *m)
 {
     basic *self = instance;
     const p2p_vec g = self->g.data != NULL ? self->g : m->g;
 
-    P2P_TRY(p2p_receive(m, self->all, g));
+    P2P_TRY(p2p_collective_receive(m, self->all, g));
     return end_round(self, m, g);
 }
 
 /* ---- extragradient, seg-ra */
 
 static p2p_view
-extra_at_x(void *self, p2p_context *m)
+extra_at_x(void *self, p2p_method_context *m)
 {
     m->draw = 2 * m->round;
     return p2pi_at_x(self, m);
 }
 
 static p2p_status
-extra_half_step(void *instance, p2p_context *m)
+extra_half_step(void *instance, p2p_method_context *m)
 {
     basic *self = instance;
 
-    P2P_TRY(p2p_receive(m, self->all, m->g));
+    P2P_TRY(p2p_collective_receive(m, self->all, m->g));
     return p2pi_prox_step(m, m->step, m->g, self->h);
 }
 
 static p2p_view
-at_h(void *instance, p2p_context *m)
+at_h(void *instance, p2p_method_context *m)
 {
     const basic *self = instance;
 
@@ -84,40 +84,40 @@ at_h(void *instance, p2p_context *m)
 
 /* Returns true in the first round and after a restart, when there is no previous operator value g. */
 static bool
-is_fresh(const basic *self, const p2p_context *m)
+is_fresh(const basic *self, const p2p_method_context *m)
 {
     return p2pi_restart_is_fresh(&self->restart, m);
 }
 
 static p2p_view
-popov_at_x(void *self, p2p_context *m)
+popov_at_x(void *self, p2p_method_context *m)
 {
     m->draw = 0;
-    return is_fresh(self, m) ? p2p_view_of(m->x) : p2p_nothing;
+    return is_fresh(self, m) ? p2p_view_of(m->x) : P2P_NO_VECTOR;
 }
 
 static p2p_status
-popov_send(void *self, p2p_context *m)
+popov_send(void *self, p2p_method_context *m)
 {
     return is_fresh(self, m) ? send_operator(self, m) : P2P_OK;
 }
 
 static p2p_status
-popov_half_step(void *instance, p2p_context *m)
+popov_half_step(void *instance, p2p_method_context *m)
 {
     basic *self = instance;
 
     if (is_fresh(self, m))
-        P2P_TRY(p2p_receive(m, self->all, self->g));
+        P2P_TRY(p2p_collective_receive(m, self->all, self->g));
     return p2pi_prox_step(m, m->step, self->g, self->h);
 }
 
 static p2p_status
-frb_step(void *instance, p2p_context *m)
+frb_step(void *instance, p2p_method_context *m)
 {
     basic *self = instance;
 
-    P2P_TRY(p2p_receive(m, self->all, m->g));
+    P2P_TRY(p2p_collective_receive(m, self->all, m->g));
     p2p_vec_combine(self->h, 2, p2p_view_of(m->g), -1, p2p_view_of(is_fresh(self, m) ? m->g : self->g));
     p2p_vec_copy(self->g, p2p_view_of(m->g));
     return end_round(self, m, self->h);
@@ -126,7 +126,7 @@ frb_step(void *instance, p2p_context *m)
 /* ---- sgda-ra, m-sgda-ra */
 
 static p2p_status
-sgda_send(void *instance, p2p_context *m)
+sgda_send(void *instance, p2p_method_context *m)
 {
     basic *self = instance;
 
@@ -135,55 +135,55 @@ sgda_send(void *instance, p2p_context *m)
     if (m->round == 0)
         p2p_vec_copy(self->v, p2p_view_of(m->g));
     p2p_vec_axpby(self->v, 1 - self->momentum, p2p_view_of(m->g), self->momentum);
-    return p2p_send(m, self->all, p2p_view_of(self->v));
+    return p2p_collective_send(m, self->all, p2p_view_of(self->v));
 }
 
 /* ---- start */
 
 /*
- * The automatic step size is factor / L, and one of limit / L or more causes a warning. P2P_BY_RULE in `flags`
+ * The automatic step size is factor / L, and one of limit / L or more causes a warning. P2P_COLLECTIVE_AGGREGATED in `flags`
  * selects R instead of the mean. Restarts periodically move x to the average of the iterates (restart.h).
  */
 static p2p_status
-start(basic *self, p2p_context *m, double factor, double limit, unsigned flags)
+start(basic *self, p2p_method_context *m, double factor, double limit, unsigned flags)
 {
-    P2P_TRY(p2p_auto_step(m, factor, limit));
-    P2P_TRY(p2pi_open_plain(m, &self->all, P2P_ALL_REDUCE, flags));
+    P2P_TRY(p2p_method_auto_step(m, factor, limit));
+    P2P_TRY(p2pi_open_plain(m, &self->all, P2P_ROUTE_ALL_REDUCE, flags));
     P2P_TRY(p2pi_restart_start(&self->restart, m, NULL));
-    return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->h);
+    return p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 0, &self->h);
 }
 
 static p2p_status
-extra_start(void *self, p2p_context *m)
+extra_start(void *self, p2p_method_context *m)
 {
     const double step_factor = 0.7;
     return start(self, m, step_factor, 1, 0);
 }
 
 static p2p_status
-seg_start(void *instance, p2p_context *m)
+seg_start(void *instance, p2p_method_context *m)
 {
     const double step_factor = 0.3;
     basic *self = instance;
-    p2p_status st = start(self, m, step_factor, 1, P2P_BY_RULE);
+    p2p_status st = start(self, m, step_factor, 1, P2P_COLLECTIVE_AGGREGATED);
 
     self->has_step2 = !p2p_is_auto(self->step2);
     if (!self->has_step2)
         self->step2 = m->step;
     else if (self->step2 > m->step && self->step2 * m->setting->smoothness >= 1)
-        p2p_warn(m, "method \"%s\": step2=%g is not below 1/L = %g: expect divergence", m->setting->method,
-                 self->step2, 1 / m->setting->smoothness);
+        p2p_method_warn(m, "method \"%s\": step2=%g is not below 1/L = %g: expect divergence", m->setting->method,
+                        self->step2, 1 / m->setting->smoothness);
     return st;
 }
 
-/* Start popov or frb, which reuse the previous operator value g. It is identical at all nodes (P2P_COMMON). */
+/* Start popov or frb, which reuse the previous operator value g. It is identical at all nodes (P2P_STATE_REPLICATED). */
 static p2p_status
-past_start(void *instance, p2p_context *m)
+past_start(void *instance, p2p_method_context *m)
 {
     basic *self = instance;
 
     P2P_TRY(start(self, m, 0.4, 0.5, 0));
-    return p2p_vector(m, "g", P2P_COMMON, 0, &self->g);
+    return p2p_state_vector(m, "g", P2P_STATE_REPLICATED, 0, &self->g);
 }
 
 /*
@@ -192,7 +192,7 @@ past_start(void *instance, p2p_context *m)
  * has constraints or a regulariser.
  */
 static p2p_status
-start_descent_ascent(basic *self, p2p_context *m)
+start_descent_ascent(basic *self, p2p_method_context *m)
 {
     const double L = m->setting->smoothness, mu = m->setting->convexity;
     const unsigned flags = p2p_problem_flags(m->problem);
@@ -204,17 +204,17 @@ start_descent_ascent(basic *self, p2p_context *m)
                         "method \"%s\": no step size is safe for a variational inequality that is not strongly "
                         "monotone; set step explicitly",
                         m->setting->method);
-    return start(self, m, fmin(0.1, stable), 1, P2P_BY_RULE);
+    return start(self, m, fmin(0.1, stable), 1, P2P_COLLECTIVE_AGGREGATED);
 }
 
 static p2p_status
-sgda_start(void *instance, p2p_context *m)
+sgda_start(void *instance, p2p_method_context *m)
 {
     basic *self = instance;
 
     P2P_TRY(start_descent_ascent(self, m));
     if (self->momentum > 0)
-        return p2p_vector(m, "v", P2P_OWN, 0, &self->v);
+        return p2p_state_vector(m, "v", P2P_STATE_LOCAL, 0, &self->v);
     return P2P_OK;
 }
 
@@ -239,7 +239,7 @@ static const p2p_option seg_options[] = {
 
 #define ROW(id, name, help, source, options, traits_, start_, stages_)                                               \
     P2PI_METHOD(id, basic, restart.x, name, help, source, options,                                                   \
-                .traits = P2P_METHOD_GAMES | P2P_METHOD_PROX | (traits_), .start = start_, .compressor = "identity", \
+                .traits = P2P_METHOD_VI | P2P_METHOD_PROX | (traits_), .start = start_, .compressor = "identity",    \
                 P2PI_STAGES(stages_))
 ROW(extragradient, "extragradient", "extragradient method for variational inequalities, with a parameter server",
     "Korpelevich, Ekonomika i Mat. Metody 1976", extra_options, P2P_METHOD_EXACT | P2P_METHOD_SEARCH, extra_start,

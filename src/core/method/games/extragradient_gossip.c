@@ -22,44 +22,44 @@ typedef struct {
 /* ---- d-eg: each pass mixes once */
 
 static p2p_view
-d_point(void *instance, p2p_context *m)
+d_point(void *instance, p2p_method_context *m)
 {
     gossip_eg *self = instance;
 
     m->draw = 2 * m->round + (m->pass > 0);
     if (m->pass % (size_t)self->mixes != 0)
-        return p2p_nothing;
+        return P2P_NO_VECTOR;
     return p2p_view_of(m->pass > 0 ? self->h : m->x);
 }
 
 static p2p_status
-d_send(void *instance, p2p_context *m)
+d_send(void *instance, p2p_method_context *m)
 {
     gossip_eg *self = instance;
 
     if (m->pass % (size_t)self->mixes == 0)
         p2p_vec_combine(self->h, 1, p2p_view_of(m->x), -m->step, p2p_view_of(m->g));
-    return p2p_send(m, self->mix, p2p_view_of(self->h));
+    return p2p_collective_send(m, self->mix, p2p_view_of(self->h));
 }
 
 /* A round has `mixes` gossip passes for h and as many for x. Each series ends with the projection. */
 static p2p_status
-d_receive(void *instance, p2p_context *m)
+d_receive(void *instance, p2p_method_context *m)
 {
     gossip_eg *self = instance;
     const size_t done = m->pass + 1, mixes = (size_t)self->mixes;
     const p2p_vec z = done == 2 * mixes ? m->x : self->h;
 
-    P2P_TRY(p2p_receive(m, self->mix, z));
+    P2P_TRY(p2p_collective_receive(m, self->mix, z));
     if (done % mixes != 0)
         return P2P_OK;
-    return p2p_prox(m, m->step, z);
+    return p2p_method_prox(m, m->step, z);
 }
 
 /* ---- local-eg: each pass is a half step */
 
 static p2p_view
-local_point(void *instance, p2p_context *m)
+local_point(void *instance, p2p_method_context *m)
 {
     gossip_eg *self = instance;
 
@@ -69,7 +69,7 @@ local_point(void *instance, p2p_context *m)
 
 /* Even passes extrapolate to h, and odd passes update x. Only the last pass sends. */
 static p2p_status
-local_send(void *instance, p2p_context *m)
+local_send(void *instance, p2p_method_context *m)
 {
     gossip_eg *self = instance;
     const p2p_vec z = m->pass % 2 == 0 ? self->h : m->x;
@@ -77,30 +77,30 @@ local_send(void *instance, p2p_context *m)
     P2P_TRY(p2pi_prox_step(m, m->step, m->g, z));
     if (m->pass + 1 != 2 * (size_t)self->local)
         return P2P_OK;
-    return p2p_send(m, self->mix, p2p_view_of(m->x));
+    return p2p_collective_send(m, self->mix, p2p_view_of(m->x));
 }
 
 static p2p_status
-local_receive(void *instance, p2p_context *m)
+local_receive(void *instance, p2p_method_context *m)
 {
     gossip_eg *self = instance;
 
-    return m->pass + 1 == 2 * (size_t)self->local ? p2p_receive(m, self->mix, m->x) : P2P_OK;
+    return m->pass + 1 == 2 * (size_t)self->local ? p2p_collective_receive(m, self->mix, m->x) : P2P_OK;
 }
 
 /* ---- start */
 
 static p2p_status
-start(void *instance, p2p_context *m)
+start(void *instance, p2p_method_context *m)
 {
     gossip_eg *self = instance;
     const size_t passes = 2 * (size_t)(self->mixes + self->local);
     const double steps = self->mixes > 0 ? 1 / (double)self->mixes : (double)self->local;
 
-    p2p_repeat(m, passes);
+    p2p_method_set_passes(m, passes);
     P2P_TRY(p2pi_mixing_step(m, 0.3, 1, steps));
-    P2P_TRY(p2pi_open_plain(m, &self->mix, P2P_GOSSIP, P2P_BY_RULE));
-    return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->h);
+    P2P_TRY(p2pi_open_plain(m, &self->mix, P2P_ROUTE_GOSSIP, P2P_COLLECTIVE_AGGREGATED));
+    return p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 0, &self->h);
 }
 
 /* ---- the tables */
@@ -116,7 +116,7 @@ static const p2p_option local_options[] = { OPTIONS(local, "1", "1000000", "numb
 
 #define ROW(id, help, source)                                                                                        \
     P2PI_METHOD(id##_eg, gossip_eg, mix, #id "-eg", help, source, id##_options,                                      \
-                .traits = P2P_METHOD_GAMES | P2P_METHOD_PROX, .start = start, .compressor = "identity",              \
+                .traits = P2P_METHOD_VI | P2P_METHOD_PROX, .start = start, .compressor = "identity",                 \
                 P2PI_STAGES(id##_stages))
 ROW(d, "extragradient method over uncompressed gossip; inexact", "arXiv:2010.13112");
 ROW(local, "local extragradient steps and gossip, for similar operators; inexact", "arXiv:2106.08315");

@@ -1,5 +1,5 @@
 /*
- * Relaxed edge-based ADMM for coupled problems with per-node variables (p2popt/local.h). Every constraint becomes a
+ * Relaxed edge-based ADMM for coupled problems with per-node variables (p2popt/coupled.h). Every constraint becomes a
  * coupling, an equality between two values (couplings.h). A copy couples two shared entries directly. A budget, which
  * constrains a sum over all nodes, has a price (multiplier) at each node, and every edge couples the prices at its
  * ends. With sums taken over the couplings of an entry:
@@ -47,7 +47,7 @@ typedef struct {
 typedef struct {
     p2p_method_options common;
     double penalty;
-    const p2p_local_vt *f;
+    const p2p_coupled_definition *f;
     p2p_vec state;  /* the initial penalties, the local x, the prices, then all couplings */
     double *price;  /* of each budget, in the state */
     double *search; /* scratch for the search for the initial penalty */
@@ -96,7 +96,7 @@ may_have_copies(const p2pi_admm_edge *e)
  * penalties would grow without bound.
  */
 static bool
-holds_budgets(const admm *s, const p2p_context *m, const p2pi_admm_edge *e)
+holds_budgets(const admm *s, const p2p_method_context *m, const p2pi_admm_edge *e)
 {
     return e->status->known && s->f->budgets > 0 && !p2p_is_released(m, (size_t)(e - s->edges));
 }
@@ -135,7 +135,7 @@ begin(admm *s)
  * before the edges are joined; otherwise the first prices would overshoot.
  */
 static void
-add_couplings(admm *s, const p2p_context *m)
+add_couplings(admm *s, const p2p_method_context *m)
 {
     const double *v = entries(m->x);
     double *weights = entries(s->weights), *sums = entries(s->sums);
@@ -168,7 +168,7 @@ least_gradient(const admm *s, const double *v)
 {
     double least = INFINITY;
 
-    for (size_t k = 0; k < s->f->budgets + s->f->shared; k++) {
+    for (size_t k = 0; k < s->f->budgets + s->f->shared_count; k++) {
         const p2pi_block_scale *scale = k < s->f->budgets ? &s->prices.scale : &s->shared.scale;
         const double gradient = k < s->f->budgets ? v[k] : entries(s->multipliers)[k];
 
@@ -186,18 +186,18 @@ least_gradient(const admm *s, const double *v)
  * Test: test_one_wrong_answer_of_a_solver_is_harmless.
  */
 static p2p_status
-solve(admm *s, p2p_context *m)
+solve(admm *s, p2p_method_context *m)
 {
-    const p2p_local_vt *f = s->f;
+    const p2p_coupled_definition *f = s->f;
     const double *weights = entries(s->weights), *sums = entries(s->sums);
     double *w = entries(s->w), *t = entries(s->t), *x = entries(m->personal), *v = entries(m->x);
     const double usual = fmax(p2p_vec_norminf(p2p_view_of(m->personal)), fmax(s->prices.length, s->shared.length));
 
     for (size_t k = 0; k < f->budgets; k++) {
         w[k] = 1 / weights[k];
-        t[k] = isinf(f->share[k]) ? x[k] : f->share[k] - sums[k];
+        t[k] = isinf(f->budget_shares[k]) ? x[k] : f->budget_shares[k] - sums[k];
     }
-    for (size_t k = f->budgets; k < f->budgets + f->shared; k++) {
+    for (size_t k = f->budgets; k < f->budgets + f->shared_count; k++) {
         w[k] = weights[k];
         t[k] = weights[k] > 0 ? sums[k] / weights[k] : 0;
     }
@@ -207,7 +207,7 @@ solve(admm *s, p2p_context *m)
     for (size_t k = 0; k < f->budgets; k++)
         v[k] = (x[k] - t[k]) / weights[k];
     for (size_t k = f->budgets; k < m->x.dim; k++)
-        v[k] = k < f->budgets + f->shared ? x[k] : 0;
+        v[k] = k < f->budgets + f->shared_count ? x[k] : 0;
     if (s->residual > 0)
         s->residual /= least_gradient(s, v);
     return P2P_OK;
@@ -215,12 +215,12 @@ solve(admm *s, p2p_context *m)
 
 /* Round 0 is sent uncompressed, because a compression error would spoil a warm start. */
 static p2p_status
-send_block(p2p_context *m, const entry_block *b)
+send_block(p2p_method_context *m, const entry_block *b)
 {
     if (b->dim == 0)
         return P2P_OK;
-    p2p_use_other(m, b->references, m->round == 0);
-    return p2p_send(m, b->references, (p2p_view){ entries(m->x) + b->offset, b->dim, P2P_F64 });
+    p2p_collective_use_compressor(m, b->references, m->round == 0);
+    return p2p_collective_send(m, b->references, (p2p_view){ entries(m->x) + b->offset, b->dim, P2P_F64 });
 }
 
 /*
@@ -230,21 +230,21 @@ send_block(p2p_context *m, const entry_block *b)
  * the neighbours that were heard.
  */
 static p2p_status
-send_offers(admm *s, p2p_context *m)
+send_offers(admm *s, p2p_method_context *m)
 {
     s->sends_offers = false;
     for (const p2pi_admm_edge *e = s->edges; e < s->edges + s->degree; e++)
         s->sends_offers |= !e->status->joined && e->status->due == m->round;
     if (!s->sends_offers)
-        return p2p_send(m, s->joining, p2p_nothing);
+        return p2p_collective_send(m, s->joining, P2P_NO_VECTOR);
     p2p_vec_zero(s->offers);
     for (size_t j = 0; j < s->degree; j++)
         p2pi_admm_edge_offer(&s->edges[j], entries(s->offers) + j * p2pi_admm_offer_size(s->f));
-    return p2p_send(m, s->joining, p2p_view_of(s->offers));
+    return p2p_collective_send(m, s->joining, p2p_view_of(s->offers));
 }
 
 static p2p_status
-send(void *self, p2p_context *m)
+send(void *self, p2p_method_context *m)
 {
     admm *s = self;
 
@@ -282,11 +282,11 @@ heard_of(const admm *s, size_t j)
 
 /* Compute each sender's new reference e + rate q, since the engine updates the stored ones only after `receive`. */
 static void
-hear_block(admm *s, p2p_context *m, const entry_block *b)
+hear_block(admm *s, p2p_method_context *m, const entry_block *b)
 {
     p2p_heard h;
 
-    for (size_t i = 0; b->dim > 0 && p2p_hear_one(m, b->references, i, &h); i++)
+    for (size_t i = 0; b->dim > 0 && p2p_collective_message(m, b->references, i, &h); i++)
         p2p_vec_combine((p2p_vec){ heard_of(s, index_of(s, h.node)) + b->offset, b->dim, P2P_F64 }, 1,
                         p2p_view_of(h.stored), b->rate, h.v);
 }
@@ -296,7 +296,7 @@ hear_block(admm *s, p2p_context *m, const entry_block *b)
  * different ones. A silent edge that is not joined counts as 0 once it contributes neither multipliers nor copies.
  */
 static double
-residual_of(const admm *s, const p2p_context *m, const p2pi_admm_edge *e)
+residual_of(const admm *s, const p2p_method_context *m, const p2pi_admm_edge *e)
 {
     const double *v = entries(m->x);
     const bool is_heard = e->status->due > m->round;
@@ -314,7 +314,7 @@ residual_of(const admm *s, const p2p_context *m, const p2pi_admm_edge *e)
 
 /* Process a neighbour that was heard in this round. `offers` has no data if it sent none. */
 static p2p_status
-update_edge(admm *s, p2p_context *m, size_t j, p2p_view offers)
+update_edge(admm *s, p2p_method_context *m, size_t j, p2p_view offers)
 {
     const double *own = heard_of(s, s->degree), *other = heard_of(s, j);
     p2pi_admm_edge *e = &s->edges[j];
@@ -358,7 +358,7 @@ update_inner(admm *s, const double *v)
 }
 
 static p2p_status
-receive(void *self, p2p_context *m)
+receive(void *self, p2p_method_context *m)
 {
     admm *s = self;
     p2p_status st = P2P_OK;
@@ -366,7 +366,7 @@ receive(void *self, p2p_context *m)
 
     hear_block(s, m, &s->prices);
     hear_block(s, m, &s->shared);
-    for (size_t i = 0; st == P2P_OK && p2p_hear_one(m, s->joining, i, &h); i++)
+    for (size_t i = 0; st == P2P_OK && p2p_collective_message(m, s->joining, i, &h); i++)
         if (h.node != m->setting->rank)
             st = update_edge(s, m, index_of(s, h.node), h.v);
     /* Neighbours that were not heard also affect the residual. */
@@ -397,11 +397,11 @@ conclude(const void *self, p2p_conclusion *out)
  * measured error but must be identical at all nodes.
  */
 static p2p_status
-open_block(p2p_context *m, entry_block *b, const char *name, size_t offset, size_t dim)
+open_block(p2p_method_context *m, entry_block *b, const char *name, size_t offset, size_t dim)
 {
     static const char *const uncompressed[] = { "identity", NULL };
     p2p_collective_config config = {
-        .name = name, .route = P2P_GOSSIP, .others = uncompressed, .memory = P2P_REFERENCE, .dim = dim
+        .name = name, .route = P2P_ROUTE_GOSSIP, .others = uncompressed, .memory = P2P_MEMORY_REFERENCE, .dim = dim
     };
     const p2p_compressor_constants *compressor;
     double error, progress;
@@ -409,42 +409,43 @@ open_block(p2p_context *m, entry_block *b, const char *name, size_t offset, size
     *b = (entry_block){ .offset = offset, .dim = dim };
     if (dim == 0)
         return P2P_OK;
-    P2P_TRY(p2p_constants(m, NULL, dim, &compressor, &error));
-    progress = compressor->traits & P2P_UNBIASED ? 1 / (1 + error) : fmax(1 - error, 1 / (double)dim);
+    P2P_TRY(p2p_method_compressor_constants(m, NULL, dim, &compressor, &error));
+    progress = compressor->traits & P2P_COMPRESSOR_UNBIASED ? 1 / (1 + error) : fmax(1 - error, 1 / (double)dim);
     b->scale.damping = 4 / round(4 / progress);
-    config.rate = config.gain = b->rate = compressor->traits & P2P_UNBIASED ? b->scale.damping : 1;
-    P2P_TRY(p2p_agree_max(m, &b->weight.above));
-    P2P_TRY(p2p_agree_max(m, &b->weight.below));
-    P2P_TRY(p2p_agree_max(m, &b->length));
-    return p2p_open(m, &b->references, &config);
+    config.rate = config.gain = b->rate = compressor->traits & P2P_COMPRESSOR_UNBIASED ? b->scale.damping : 1;
+    P2P_TRY(p2p_method_agree_max(m, &b->weight.above));
+    P2P_TRY(p2p_method_agree_max(m, &b->weight.below));
+    P2P_TRY(p2p_method_agree_max(m, &b->length));
+    return p2p_collective_open(m, &b->references, &config);
 }
 
 /* Offers are padded to the maximum degree, so that all vectors have one length. Only non-zero entries are sent. */
 static p2p_status
-open_joining(admm *s, p2p_context *m)
+open_joining(admm *s, p2p_method_context *m)
 {
-    p2p_collective_config config = {
-        .name = "offers", .route = P2P_GOSSIP, .compressor = "threshold:rel=1e-300", .flags = P2P_OPTIONAL
-    };
+    p2p_collective_config config = { .name = "offers",
+                                     .route = P2P_ROUTE_GOSSIP,
+                                     .compressor = "threshold:rel=1e-300",
+                                     .flags = P2P_COLLECTIVE_OPTIONAL };
     size_t largest = 1;
 
     for (size_t i = 0; i < m->setting->nodes; i++)
         if (p2p_topology_at(p2p_graph(m), i).degree > largest)
             largest = p2p_topology_at(p2p_graph(m), i).degree;
     config.dim = largest * p2pi_admm_offer_size(s->f);
-    P2P_TRY(p2p_open(m, &s->joining, &config));
-    return p2p_vector(m, NULL, P2P_SCRATCH, config.dim, &s->offers);
+    P2P_TRY(p2p_collective_open(m, &s->joining, &config));
+    return p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, config.dim, &s->offers);
 }
 
 /* Sets *next to the memory of the couplings. */
 static p2p_status
-make_state(admm *s, p2p_context *m, double **next)
+make_state(admm *s, p2p_method_context *m, double **next)
 {
-    const p2p_local_vt *f = s->f;
+    const p2p_coupled_definition *f = s->f;
     const size_t scales = 2, own = scales + f->dim + f->budgets;
     const size_t size = own + p2pi_couplings_size(f->budgets) + s->degree * p2pi_admm_edge_size(f);
 
-    P2P_TRY(p2p_vector(m, "state", P2P_OWN, size, &s->state));
+    P2P_TRY(p2p_state_vector(m, "state", P2P_STATE_LOCAL, size, &s->state));
     if (f->warm_start != NULL && f->warm_start_count != size)
         return p2p_fail(P2P_EINVAL,
                         "local problem: warm_start has %zu numbers: expected the %zu that node %zu saved in a run "
@@ -461,15 +462,15 @@ make_state(admm *s, p2p_context *m, double **next)
 }
 
 static p2p_status
-make_edges(admm *s, p2p_context *m)
+make_edges(admm *s, p2p_method_context *m)
 {
     const p2p_neighbourhood near = p2p_topology_at(p2p_graph(m), m->setting->rank);
-    const p2p_local_vt *f = s->f;
+    const p2p_coupled_definition *f = s->f;
     double *next = NULL;
 
     s->degree = near.degree;
     P2P_TRY(make_state(s, m, &next));
-    if ((s->edges = p2p_alloc(m, (near.degree + 1) * sizeof *s->edges)) == NULL)
+    if ((s->edges = p2p_method_alloc(m, (near.degree + 1) * sizeof *s->edges)) == NULL)
         return P2P_ENOMEM;
     s->inner = p2pi_couplings_take(&next, f->budgets);
     for (size_t k = 0; k < f->budgets; k++)
@@ -484,23 +485,23 @@ make_edges(admm *s, p2p_context *m)
 }
 
 static p2p_status
-make_vectors(admm *s, p2p_context *m)
+make_vectors(admm *s, p2p_method_context *m)
 {
-    if ((s->search = p2p_alloc(m, P2PI_ADMM_SEARCH_WORK * s->f->dim * sizeof *s->search)) == NULL)
+    if ((s->search = p2p_method_alloc(m, P2PI_ADMM_SEARCH_WORK * s->f->dim * sizeof *s->search)) == NULL)
         return P2P_ENOMEM;
-    P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, s->f->dim, &s->w));
-    P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, s->f->dim, &s->t));
-    P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, 0, &s->weights));
-    P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, 0, &s->sums));
-    P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, 0, &s->multipliers));
-    return p2p_vector(m, NULL, P2P_SCRATCH, (s->degree + 1) * m->x.dim, &s->heard);
+    P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, s->f->dim, &s->w));
+    P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, s->f->dim, &s->t));
+    P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 0, &s->weights));
+    P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 0, &s->sums));
+    P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 0, &s->multipliers));
+    return p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, (s->degree + 1) * m->x.dim, &s->heard);
 }
 
 static p2p_status
-start(void *self, p2p_context *m)
+start(void *self, p2p_method_context *m)
 {
     admm *s = self;
-    const p2p_local_vt *f = s->f = p2p_local_table(m->problem);
+    const p2p_coupled_definition *f = s->f = p2p_local_table(m->problem);
 
     if (m->setting->topology != 0)
         return p2p_fail(P2P_ENOTSUP,
@@ -521,20 +522,21 @@ start(void *self, p2p_context *m)
  * lengths are always measured afresh, because the data may have changed.
  */
 static void
-initial(void *self, p2p_context *m)
+initial(void *self, p2p_method_context *m)
 {
     admm *s = self;
-    const p2p_local_vt *f = s->f;
+    const p2p_coupled_definition *f = s->f;
 
     if (*s->prices.initial_rho > 0 && *s->shared.initial_rho > 0) {
         s->prices.weight = p2pi_admm_known_weight(p2pi_admm_price_penalty(*s->prices.initial_rho));
         s->shared.weight = p2pi_admm_known_weight(*s->shared.initial_rho);
     } else if (p2p_is_auto(s->penalty)) {
         s->prices.weight = p2pi_admm_find_weight(m->problem, 0, f->budgets, s->search);
-        s->shared.weight = p2pi_admm_find_weight(m->problem, f->budgets, f->shared, s->search);
+        s->shared.weight = p2pi_admm_find_weight(m->problem, f->budgets, f->shared_count, s->search);
     }
     s->prices.length = p2pi_admm_find_length(m->problem, 0, f->budgets, weight_of(s, &s->prices), s->search);
-    s->shared.length = p2pi_admm_find_length(m->problem, f->budgets, f->shared, weight_of(s, &s->shared), s->search);
+    s->shared.length =
+        p2pi_admm_find_length(m->problem, f->budgets, f->shared_count, weight_of(s, &s->shared), s->search);
     s->own_length = s->shared.length;
 }
 
@@ -546,5 +548,5 @@ static const p2p_option options[] = {
 
 P2PI_METHOD(admm, admm, f, "admm", "ADMM for coupled problems with per-node variables, copies and budgets",
             "Bastianello, Carli, Schenato, Todescato, arXiv:1901.09252", options,
-            .traits = P2P_METHOD_EXACT | P2P_METHOD_LOCAL, .start = start, .initial = initial, P2PI_STAGES(stages),
+            .traits = P2P_METHOD_EXACT | P2P_METHOD_COUPLED, .start = start, .initial = initial, P2PI_STAGES(stages),
             .conclude = conclude);

@@ -23,7 +23,7 @@ typedef struct {
 } offer;
 
 size_t
-p2pi_admm_edge_size(const p2p_local_vt *f)
+p2pi_admm_edge_size(const p2p_coupled_definition *f)
 {
     return sizeof(p2pi_admm_status) / sizeof(double) + p2pi_couplings_size(f->budgets) +
            p2pi_couplings_size(2 * f->width);
@@ -31,7 +31,7 @@ p2pi_admm_edge_size(const p2p_local_vt *f)
 
 /* In doubles. An offer has a place for each copy in either direction, and one for each budget. */
 size_t
-p2pi_admm_offer_size(const p2p_local_vt *f)
+p2pi_admm_offer_size(const p2p_coupled_definition *f)
 {
     return (sizeof(offer) + (2 * f->width + f->budgets) * sizeof((offer *)0)->at[0]) / sizeof(double);
 }
@@ -61,13 +61,13 @@ keep_other_copies(p2pi_admm_edge *self)
         p2pi_coupling *c = &self->copies->at[other_place(self, entry)];
 
         self->copies->at[own_place(self, entry)].used = 0;
-        c->used = c->used && c->own >= 0 && c->own < (double)self->f->shared;
+        c->used = c->used && c->own >= 0 && c->own < (double)self->f->shared_count;
         c->other = (double)entry;
     }
 }
 
 p2p_status
-p2pi_admm_edge_init(p2pi_admm_edge *self, const p2p_local_vt *f, size_t rank, size_t node, double **next)
+p2pi_admm_edge_init(p2pi_admm_edge *self, const p2p_coupled_definition *f, size_t rank, size_t node, double **next)
 {
     *self = (p2pi_admm_edge){ .f = f, .rank = rank, .node = node, .status = (p2pi_admm_status *)*next };
     *next += sizeof *self->status / sizeof **next;
@@ -104,7 +104,7 @@ p2pi_admm_edge_offer(const p2pi_admm_edge *self, double *numbers)
     out->receiver = (double)self->node + 1;
     out->joined = self->status->joined;
     out->known = self->status->known;
-    out->shared = (double)self->f->shared;
+    out->shared = (double)self->f->shared_count;
     out->price_rho = self->prices->rho;
     out->copy_rho = self->copies->rho;
     for (size_t place = 0; place < 2 * self->f->width; place++) {
@@ -135,7 +135,7 @@ find_offer(const p2pi_admm_edge *self, p2p_view offers)
 static p2p_status
 check_own_copies(const p2pi_admm_edge *self, const offer *theirs)
 {
-    const p2p_local_vt *f = self->f;
+    const p2p_coupled_definition *f = self->f;
 
     for (size_t i = 0; i < f->copy_count; i++)
         if (f->copies[i].node == self->node && (double)(f->copies[i].source - f->budgets) >= theirs->shared)
@@ -153,7 +153,7 @@ is_valid(const p2pi_admm_edge *self, const offer *theirs)
     for (size_t entry = 0; entry < self->f->width; entry++) {
         const double source = theirs->at[other_place(self, entry)].source;
 
-        if (!(source >= 0 && source <= (double)self->f->shared && source == floor(source)))
+        if (!(source >= 0 && source <= (double)self->f->shared_count && source == floor(source)))
             return false;
     }
     return theirs->price_rho > 0 && theirs->copy_rho > 0;

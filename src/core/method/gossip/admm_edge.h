@@ -12,7 +12,7 @@
 
 #include "core/method/gossip/couplings.h"
 
-#include <p2popt/local.h>
+#include <p2popt/coupled.h>
 
 /** The members are doubles because they live in a checkpointed vector. */
 typedef struct {
@@ -22,7 +22,7 @@ typedef struct {
 } p2pi_admm_status;
 
 typedef struct {
-    const p2p_local_vt *f;
+    const p2p_coupled_definition *f;
     size_t rank, node; /* of this end and of the other one */
     p2pi_admm_status *status;
     p2pi_couplings *prices;
@@ -30,14 +30,15 @@ typedef struct {
 } p2pi_admm_edge;
 
 /** Number of doubles of the state, and of an offer. */
-size_t p2pi_admm_edge_size(const p2p_local_vt *f);
-size_t p2pi_admm_offer_size(const p2p_local_vt *f);
+size_t p2pi_admm_edge_size(const p2p_coupled_definition *f);
+size_t p2pi_admm_offer_size(const p2p_coupled_definition *f);
 
 /**
  * Lay out an edge at *next and advance *next. The memory must hold zeros or the finite values of a warm start. Fails
  * with P2P_EINVAL if one entry is declared twice as a copy from `node`.
  */
-p2p_status p2pi_admm_edge_init(p2pi_admm_edge *self, const p2p_local_vt *f, size_t rank, size_t node, double **next);
+p2p_status p2pi_admm_edge_init(p2pi_admm_edge *self, const p2p_coupled_definition *f, size_t rank, size_t node,
+                               double **next);
 
 /** Mark the edge as not joined, keeping its state. */
 void p2pi_admm_edge_drop(p2pi_admm_edge *self);

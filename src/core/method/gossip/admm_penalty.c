@@ -20,7 +20,7 @@ static const double distant = 1e12;
 
 typedef struct {
     p2p_problem *problem;
-    const p2p_local_vt *f;
+    const p2p_coupled_definition *f;
     size_t first, count;
     double *w, *t, *x, *last; /* last: the result of the last successful call */
 } weight_search;
@@ -38,7 +38,7 @@ move_to(weight_search *s, double weight)
     const size_t bytes = s->f->dim * sizeof *s->x;
     double distance, unused;
 
-    for (size_t k = 0; k < s->f->budgets + s->f->shared; k++)
+    for (size_t k = 0; k < s->f->budgets + s->f->shared_count; k++)
         s->w[k] = weight;
     memcpy(s->x, s->last, bytes);
     if (p2p_local_solve(s->problem, s->w, s->t, s->x, &unused) != P2P_OK)
@@ -117,7 +117,7 @@ find_from_afar(weight_search *s, double target)
 static weight_search
 begin_search(p2p_problem *problem, size_t first, size_t count, double *work)
 {
-    const p2p_local_vt *f = p2p_local_table(problem);
+    const p2p_coupled_definition *f = p2p_local_table(problem);
 
     memset(work, 0, P2PI_ADMM_SEARCH_WORK * f->dim * sizeof *work);
     return (weight_search){ .problem = problem,
@@ -143,7 +143,7 @@ p2pi_admm_find_weight(p2p_problem *problem, size_t first, size_t count, double *
     if (count == 0)
         return found;
     for (size_t k = 0; k < s.f->budgets; k++)
-        s.t[k] = isinf(s.f->share[k]) ? 0 : s.f->share[k];
+        s.t[k] = isinf(s.f->budget_shares[k]) ? 0 : s.f->budget_shares[k];
     found = weight_of(find_peak(&s), USUAL_TARGET);
     for (int sign = 1; sign >= -1 && found.above == 0; sign -= 2)
         found = find_from_afar(&s, sign * distant);
@@ -194,8 +194,8 @@ p2pi_admm_find_length(p2p_problem *problem, size_t first, size_t count, double w
     double largest = INFINITY, length = INFINITY, share = INFINITY;
 
     for (size_t k = first; k < first + count && k < p2p_local_table(problem)->budgets; k++)
-        if (p2p_local_table(problem)->share[k] != 0)
-            share = fmin(share, fabs(p2p_local_table(problem)->share[k]));
+        if (p2p_local_table(problem)->budget_shares[k] != 0)
+            share = fmin(share, fabs(p2p_local_table(problem)->budget_shares[k]));
     for (int call = 0; call < 2 && count > 0; call++) {
         weight_search s = begin_search(problem, first, count, work);
 

@@ -7,7 +7,7 @@
 #ifndef P2PI_ADMM_PENALTY_H
 #define P2PI_ADMM_PENALTY_H
 
-#include <p2popt/local.h>
+#include <p2popt/coupled.h>
 
 /** An offset plus and minus log10(w), so that a max-reduction yields both extremes. Zeros mean no result. */
 typedef struct {

@@ -8,9 +8,9 @@
 
 /* The non-zero eigenvalues of I - W lie in [low, high], which I - gain (I - W) maps to [-rho, rho]. */
 p2p_status
-p2pi_chebyshev_start(p2pi_chebyshev *self, p2p_context *m, const char *name)
+p2pi_chebyshev_start(p2pi_chebyshev *self, p2p_method_context *m, const char *name)
 {
-    const p2p_setting *at = m->setting;
+    const p2p_run_info *at = m->setting;
     const double low = at->nodes > 1 ? at->gap : 1, high = fmax(low, at->beta);
 
     if (!(low > 0))
@@ -32,13 +32,13 @@ p2pi_chebyshev_rate(const p2pi_chebyshev *self, int64_t hops)
 
 /* The weights follow the Chebyshev recurrence w_0 = 1, w_1 = 2 / (2 - rho^2), w_(k+1) = 1 / (1 - rho^2 w_k / 4). */
 p2p_status
-p2pi_chebyshev_receive(p2pi_chebyshev *self, p2p_context *m, size_t hop, p2p_vec v)
+p2pi_chebyshev_receive(p2pi_chebyshev *self, p2p_method_context *m, size_t hop, p2p_vec v)
 {
     const double before = hop == 1 ? 2 : self->w;
 
     self->w = hop == 0 ? 1 : 1 / (1 - self->rho * self->rho * before / 4);
     p2p_duals_blend(m, self->d, self->w - 1, NULL, 0);
-    P2P_TRY(p2p_laplacian(m, self->mix, self->w * self->gain, self->d, (p2p_vec){ NULL, v.dim, v.type }));
+    P2P_TRY(p2p_collective_laplacian(m, self->mix, self->w * self->gain, self->d, (p2p_vec){ NULL, v.dim, v.type }));
     p2p_vec_axpy(v, -1, p2p_duals_sum(m, self->d));
     return P2P_OK;
 }
@@ -48,13 +48,13 @@ p2pi_chebyshev_receive(p2pi_chebyshev *self, p2p_context *m, size_t hop, p2p_vec
  * giving machines different results when that root is an integer.
  */
 p2p_status
-p2pi_accelerated_start(p2pi_chebyshev *self, p2p_context *m, double *mu, int64_t *hops)
+p2pi_accelerated_start(p2pi_chebyshev *self, p2p_method_context *m, double *mu, int64_t *hops)
 {
     p2pi_if_auto(mu, m->setting->convexity);
     if (!(*mu > 0))
         return p2p_fail(P2P_EINVAL, "method \"%s\": mu=auto requires a strongly convex problem; set mu explicitly",
                         m->setting->method);
-    P2P_TRY(p2pi_open_plain(m, &self->mix, P2P_GOSSIP, 0));
+    P2P_TRY(p2pi_open_plain(m, &self->mix, P2P_ROUTE_GOSSIP, 0));
     P2P_TRY(p2pi_chebyshev_start(self, m, "d"));
     if (*hops == P2P_AUTO_INT)
         *hops = (int64_t)fmin(250, self->root + 1e-6);

@@ -21,14 +21,14 @@ typedef struct {
 } p2pi_chebyshev;
 
 /** Start after self->mix was opened. name: of d in checkpoints. P2P_ENOTSUP: the spectral gap is unknown. */
-p2p_status p2pi_chebyshev_start(p2pi_chebyshev *self, p2p_context *m, const char *name);
+p2p_status p2pi_chebyshev_start(p2pi_chebyshev *self, p2p_method_context *m, const char *name);
 /** Returns c. The hops together contract by 2 c / (1 + c^2). */
 double p2pi_chebyshev_rate(const p2pi_chebyshev *self, int64_t hops);
 /** Update d and v from the messages of a hop. Hop 0 begins a new polynomial. */
-p2p_status p2pi_chebyshev_receive(p2pi_chebyshev *self, p2p_context *m, size_t hop, p2p_vec v);
+p2p_status p2pi_chebyshev_receive(p2pi_chebyshev *self, p2p_method_context *m, size_t hop, p2p_vec v);
 
 /** Start of opapc and msda: mix uncompressed vectors, and choose mu and hops. P2P_EINVAL: mu is unknown. */
-p2p_status p2pi_accelerated_start(p2pi_chebyshev *self, p2p_context *m, double *mu, int64_t *hops);
+p2p_status p2pi_accelerated_start(p2pi_chebyshev *self, p2p_method_context *m, double *mu, int64_t *hops);
 
 #define P2PI_OPTIONS_ACCELERATED(type)                                                                               \
     P2PI_OPTION_STEP("step size, 1/L in the parameters of the paper"),                                               \

@@ -28,40 +28,40 @@ typedef struct {
 
 /* Returns true in the pass that communicates: the first with delay=1, and otherwise the last. */
 static bool
-mixes(const choco *self, const p2p_context *m)
+mixes(const choco *self, const p2p_method_context *m)
 {
     return m->pass == (self->delay ? 0 : (size_t)self->local - 1);
 }
 
 /* Returns true if the gradient of this pass is computed while the messages travel. */
 static bool
-overlaps(const choco *self, const p2p_context *m)
+overlaps(const choco *self, const p2p_method_context *m)
 {
     return self->delay && mixes(self, m);
 }
 
 static p2p_view
-point(const choco *self, p2p_context *m)
+point(const choco *self, p2p_method_context *m)
 {
     m->draw = m->round * (uint32_t)self->local + (uint32_t)m->pass;
     return p2p_view_of(m->x);
 }
 
 static p2p_view
-choco_send_point(void *self, p2p_context *m)
+choco_send_point(void *self, p2p_method_context *m)
 {
-    return overlaps(self, m) ? p2p_nothing : point(self, m);
+    return overlaps(self, m) ? P2P_NO_VECTOR : point(self, m);
 }
 
 static p2p_view
-choco_receive_point(void *self, p2p_context *m)
+choco_receive_point(void *self, p2p_method_context *m)
 {
-    return overlaps(self, m) ? point(self, m) : p2p_nothing;
+    return overlaps(self, m) ? point(self, m) : P2P_NO_VECTOR;
 }
 
 /* v <- momentum v + g; x <- x - step (g + momentum v) */
 static void
-descend(const choco *self, p2p_context *m)
+descend(const choco *self, p2p_method_context *m)
 {
     p2p_vec_axpy(m->x, -m->step, p2p_view_of(m->g));
     if (self->momentum > 0) {
@@ -72,15 +72,15 @@ descend(const choco *self, p2p_context *m)
 
 /* SQuARM sends only if x is far from its reference. */
 static bool
-is_triggered(const choco *self, const p2p_context *m)
+is_triggered(const choco *self, const p2p_method_context *m)
 {
-    const double innovation = p2p_vec_distance(p2p_view_of(m->x), p2p_remembered(m, self->e));
+    const double innovation = p2p_vec_distance(p2p_view_of(m->x), p2p_collective_memory(m, self->e));
 
     return innovation * innovation > self->threshold * m->step * m->step;
 }
 
 static p2p_status
-choco_send(void *instance, p2p_context *m)
+choco_send(void *instance, p2p_method_context *m)
 {
     choco *self = instance;
 
@@ -88,11 +88,12 @@ choco_send(void *instance, p2p_context *m)
         descend(self, m);
     if (!mixes(self, m))
         return P2P_OK;
-    return p2p_send(m, self->e, self->v.data == NULL || is_triggered(self, m) ? p2p_view_of(m->x) : p2p_nothing);
+    return p2p_collective_send(m, self->e,
+                               self->v.data == NULL || is_triggered(self, m) ? p2p_view_of(m->x) : P2P_NO_VECTOR);
 }
 
 static p2p_status
-choco_receive(void *instance, p2p_context *m)
+choco_receive(void *instance, p2p_method_context *m)
 {
     choco *self = instance;
 
@@ -109,7 +110,7 @@ choco_receive(void *instance, p2p_context *m)
  * is known, the default schedule is step / (1 + k step mu / 2).
  */
 static p2p_status
-choose(choco *self, p2p_context *m, p2pi_compression *c)
+choose(choco *self, p2p_method_context *m, p2pi_compression *c)
 {
     double limit;
 
@@ -127,31 +128,31 @@ choose(choco *self, p2p_context *m, p2pi_compression *c)
 
 /* A round has one pass per local step. The references move by the whole message (rate 1). */
 static p2p_status
-start(choco *self, p2p_context *m, unsigned flags)
+start(choco *self, p2p_method_context *m, unsigned flags)
 {
     p2pi_compression c;
 
     P2P_TRY(choose(self, m, &c));
     m->separable = self->local == 1 ? P2P_SEPARABLE_BY_ENTRIES : P2P_INSEPARABLE;
-    p2p_repeat(m, (size_t)self->local);
+    p2p_method_set_passes(m, (size_t)self->local);
     return p2pi_open_references(m, "e", 1, c.flags | flags, &self->e);
 }
 
 static p2p_status
-choco_start(void *self, p2p_context *m)
+choco_start(void *self, p2p_method_context *m)
 {
     return start(self, m, 0);
 }
 
 static p2p_status
-squarm_start(void *instance, p2p_context *m)
+squarm_start(void *instance, p2p_method_context *m)
 {
     choco *self = instance;
 
-    /* P2P_SILENT allows a node that is not triggered to send nothing. */
-    P2P_TRY(start(self, m, P2P_SILENT));
+    /* P2P_COLLECTIVE_SILENT allows a node that is not triggered to send nothing. */
+    P2P_TRY(start(self, m, P2P_COLLECTIVE_SILENT));
     m->separable = P2P_INSEPARABLE; /* a norm decides whether it sends */
-    return p2p_vector(m, "v", P2P_OWN, 0, &self->v);
+    return p2p_state_vector(m, "v", P2P_STATE_LOCAL, 0, &self->v);
 }
 
 /* ---- options and vtables */

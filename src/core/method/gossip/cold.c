@@ -25,7 +25,7 @@
 /* ---- a round. m->g is grad f_i(x_i) at first, and then holds y_i */
 
 static p2p_status
-send_y(void *instance, p2p_context *m)
+send_y(void *instance, p2p_method_context *m)
 {
     const p2pi_cold *self = instance;
     const p2p_vec y = m->g;
@@ -40,11 +40,11 @@ send_y(void *instance, p2p_context *m)
     /* The gain of d is set here, because it may travel with the message. */
     m->dual_gain = self->dual / m->step;
     /* e_i <- e_i + C(y_i - e_i), at this node and at its neighbours */
-    return p2p_send(m, self->e, p2p_view_of(y));
+    return p2p_collective_send(m, self->e, p2p_view_of(y));
 }
 
 static p2p_status
-update_d_and_x(void *instance, p2p_context *m)
+update_d_and_x(void *instance, p2p_method_context *m)
 {
     const p2pi_cold *self = instance;
     const p2p_view y = p2p_view_of(m->g);
@@ -54,7 +54,7 @@ update_d_and_x(void *instance, p2p_context *m)
      */
     P2P_TRY(p2p_laplacian_into(m, self->e, m->dual_gain, self->d, y, -self->gossip, m->x));
     /* x_i <- prox_{step r}(x_i) */
-    return p2p_prox(m, m->step, m->x);
+    return p2p_method_prox(m, m->step, m->x);
 }
 
 static const p2p_stage paper_round = {
@@ -65,13 +65,13 @@ static const p2p_stage paper_round = {
 
 /*
  * Choose the round, and open e and d. flags: those of e that the compressor or the range needs. With an adaptive step
- * size, P2P_RESTARTS enables preconditioning. With a fixed one, P2P_BY_RULE lets the configured aggregator replace
+ * size, P2P_COLLECTIVE_RESTARTS enables preconditioning. With a fixed one, P2P_COLLECTIVE_AGGREGATED lets the configured aggregator replace
  * the weighted mean.
  */
 static p2p_status
-start(p2pi_cold *self, p2p_context *m, unsigned flags)
+start(p2pi_cold *self, p2p_method_context *m, unsigned flags)
 {
-    p2p_collective_config e = { .size = sizeof e, .name = "e", .memory = P2P_REFERENCE, .rate = 1, .gain = 1 };
+    p2p_collective_config e = { .size = sizeof e, .name = "e", .memory = P2P_MEMORY_REFERENCE, .rate = 1, .gain = 1 };
 
     P2P_TRY(p2pi_check_gains(m, self->gossip, self->dual));
     if (p2pi_step_is_measured(&self->step)) {
@@ -79,21 +79,21 @@ start(p2pi_cold *self, p2p_context *m, unsigned flags)
         e.tags = 1; /* 1 / step, which weights the edges */
 
         /*
-         * P2P_WIDENS marks a range that follows `decay`. It would not fit after a change of variables, so
+         * P2P_COLLECTIVE_WIDENS marks a range that follows `decay`. It would not fit after a change of variables, so
          * preconditioning is disabled. Test: a_range_with_a_decay_refuses_restarts.
          */
-        e.flags = flags | P2P_WEIGHTED | (flags & P2P_WIDENS ? 0 : P2P_RESTARTS);
+        e.flags = flags | P2P_COLLECTIVE_WEIGHTED | (flags & P2P_COLLECTIVE_WIDENS ? 0 : P2P_COLLECTIVE_RESTARTS);
     } else {
         self->round = (p2pi_chosen_round){ &paper_round, self };
-        e.flags = flags | P2P_BY_RULE;
+        e.flags = flags | P2P_COLLECTIVE_AGGREGATED;
     }
-    P2P_TRY(p2p_open(m, &self->e, &e));
+    P2P_TRY(p2p_collective_open(m, &self->e, &e));
     return p2p_duals_new(m, "d", &self->d);
 }
 
 /* An adaptive step size depends on norms of the whole vector, so only a fixed one allows splitting it into chunks. */
 static p2p_status
-cold_start(void *instance, p2p_context *m)
+cold_start(void *instance, p2p_method_context *m)
 {
     p2pi_cold *self = instance;
     unsigned flags;
@@ -104,21 +104,21 @@ cold_start(void *instance, p2p_context *m)
     return start(self, m, flags);
 }
 
-/* With P2P_OWN_RANGE each message carries its range, so there is no schedule to set up. */
+/* With P2P_COLLECTIVE_OWN_RANGE each message carries its range, so there is no schedule to set up. */
 static p2p_status
-dyna_cold_start(void *instance, p2p_context *m)
+dyna_cold_start(void *instance, p2p_method_context *m)
 {
     p2pi_cold *self = instance;
     unsigned flags;
 
     P2P_TRY(p2pi_dyna_cold_parameters(self, m, &flags));
     P2P_TRY(start(self, m, flags));
-    if (flags & P2P_OWN_RANGE)
+    if (flags & P2P_COLLECTIVE_OWN_RANGE)
         return P2P_OK;
     if (self->measures_scale)
-        P2P_TRY(p2p_agree_max(m, &self->scale));
+        P2P_TRY(p2p_method_agree_max(m, &self->scale));
     /* scale_{k+1} = decay scale_k */
-    return p2p_range(m, self->e, &self->scale, self->decay);
+    return p2p_collective_set_range(m, self->e, &self->scale, self->decay);
 }
 
 /* ---- options and vtables */
@@ -134,7 +134,8 @@ static const p2p_option dyna_cold_options[] = { STEP("2/L"), GAINS, RANGE, P2PI_
 
 #define ROW(id, name, help, source, traits_, compressor_)                                                            \
     P2PI_METHOD(id, p2pi_cold, e, name, help, source, id##_options,                                                  \
-                .traits = P2P_METHOD_EXACT | P2P_METHOD_PROX | P2P_METHOD_PATIENT | P2PI_METHOD_SCALES | (traits_),  \
+                .traits = P2P_METHOD_EXACT | P2P_METHOD_PROX | P2P_METHOD_SKIPS_STRAGGLERS | P2PI_METHOD_SCALES |    \
+                          (traits_),                                                                                 \
                 .start = id##_start, .initial_point = p2pi_cold_initial_point, .initial = p2pi_cold_initial,         \
                 .compressor = compressor_, P2PI_STAGES(stages))
 #define GUARANTEE                                                                                                    \

@@ -40,7 +40,7 @@ is_biased(p2pi_compressor_class loss)
  * cold_takes_shorter_steps_with_noise, tests/cli/cases/run-safe-parameters.
  */
 static double
-step_factor(const p2pi_cold *self, const p2p_setting *at, p2pi_compressor_class loss)
+step_factor(const p2pi_cold *self, const p2p_run_info *at, p2pi_compressor_class loss)
 {
     const double L = at->smoothness, mu = at->convexity;
 
@@ -61,7 +61,7 @@ step_factor(const p2pi_cold *self, const p2p_setting *at, p2pi_compressor_class 
  * tests/cli/cases/run-safe-parameters.
  */
 static void
-choose_dual(const p2p_setting *at, const p2pi_compression *c, double gossip, double *dual)
+choose_dual(const p2p_run_info *at, const p2pi_compression *c, double gossip, double *dual)
 {
     const double limit = fmax(2 * c->delta, at->smoothness > 0 ? at->convexity / at->smoothness / 2 : 0);
 
@@ -79,7 +79,7 @@ choose_dual(const p2p_setting *at, const p2pi_compression *c, double gossip, dou
  * tests/cli/cases/run-gains-suit-the-compressor.
  */
 p2p_status
-p2pi_cold_gains(p2p_context *m, double *gossip, double *dual, p2pi_compression *c)
+p2pi_cold_gains(p2p_method_context *m, double *gossip, double *dual, p2pi_compression *c)
 {
     const bool automatic = p2p_is_auto(*gossip);
 
@@ -95,7 +95,7 @@ p2pi_cold_gains(p2p_context *m, double *gossip, double *dual, p2pi_compression *
 }
 
 p2p_status
-p2pi_cold_parameters(p2pi_cold *self, p2p_context *m, unsigned *flags)
+p2pi_cold_parameters(p2pi_cold *self, p2p_method_context *m, unsigned *flags)
 {
     p2pi_compression c;
 
@@ -108,7 +108,7 @@ p2pi_cold_parameters(p2pi_cold *self, p2p_context *m, unsigned *flags)
 
 /* Returns true if choose_decay can compute the rate step mu, which needs a known mu and a fixed step size. */
 static bool
-knows_rate(const p2pi_cold *self, const p2p_context *m)
+knows_rate(const p2pi_cold *self, const p2p_method_context *m)
 {
     return m->setting->convexity > 0 && !p2pi_step_is_measured(&self->step);
 }
@@ -122,7 +122,7 @@ knows_rate(const p2pi_cold *self, const p2p_context *m)
  * Test: robust_nodes_with_different_constants_have_one_decay.
  */
 static p2p_status
-choose_decay(p2pi_cold *self, p2p_context *m)
+choose_decay(p2pi_cold *self, p2p_method_context *m)
 {
     if (m->setting->robust || !knows_rate(self, m)) {
         self->decay = P2PI_USUAL_DECAY;
@@ -134,11 +134,11 @@ choose_decay(p2pi_cold *self, p2p_context *m)
 }
 
 /*
- * Fill in the automatic parameters. By default each message carries its own quantisation range (P2P_OWN_RANGE). If
- * `decay` or `scale` is set, or the aggregator is robust, the range follows a common schedule instead (P2P_WIDENS).
+ * Fill in the automatic parameters. By default each message carries its own quantisation range (P2P_COLLECTIVE_OWN_RANGE). If
+ * `decay` or `scale` is set, or the aggregator is robust, the range follows a common schedule instead (P2P_COLLECTIVE_WIDENS).
  */
 p2p_status
-p2pi_dyna_cold_parameters(p2pi_cold *self, p2p_context *m, unsigned *flags)
+p2pi_dyna_cold_parameters(p2pi_cold *self, p2p_method_context *m, unsigned *flags)
 {
     const bool has_own_range = p2p_is_auto(self->decay) && p2p_is_auto(self->scale) && !m->setting->robust;
 
@@ -146,7 +146,7 @@ p2pi_dyna_cold_parameters(p2pi_cold *self, p2p_context *m, unsigned *flags)
     P2P_TRY(p2pi_measured_step_start(&self->step, m, &self->common, 1, STEP_UNSTABLE, STEP_MAX));
     p2pi_if_auto(&self->dual, p2p_is_auto(self->gossip) ? P2PI_DYNA_DUAL : self->gossip);
     p2pi_if_auto(&self->gossip, fmax(P2PI_DYNA_GOSSIP, self->dual));
-    *flags = has_own_range ? P2P_OWN_RANGE : P2P_WIDENS;
+    *flags = has_own_range ? P2P_COLLECTIVE_OWN_RANGE : P2P_COLLECTIVE_WIDENS;
     if (has_own_range)
         return P2P_OK;
     self->measures_scale = p2p_is_auto(self->scale);
@@ -159,7 +159,7 @@ p2pi_dyna_cold_parameters(p2pi_cold *self, p2p_context *m, unsigned *flags)
  * Test: the_first_range_does_not_depend_on_a_minibatch.
  */
 p2p_view
-p2pi_cold_initial_point(void *instance, p2p_context *m)
+p2pi_cold_initial_point(void *instance, p2p_method_context *m)
 {
     p2pi_cold *self = instance;
     const p2p_view point = p2pi_measured_step_point(&self->step, m);
@@ -175,7 +175,7 @@ p2pi_cold_initial_point(void *instance, p2p_context *m)
  * During the step size search, m->g belongs to a trial point and self->step.g to x_0.
  */
 void
-p2pi_cold_initial(void *instance, p2p_context *m)
+p2pi_cold_initial(void *instance, p2p_method_context *m)
 {
     p2pi_cold *self = instance;
     p2p_view g = p2p_view_of(m->g);

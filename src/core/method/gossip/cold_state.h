@@ -22,14 +22,14 @@ extern const p2p_stage p2pi_measured_cold_round;
 #define P2PI_LARGE_ERROR (1.0 / 3)
 
 /** Set *gossip and *dual if they are auto, and describe the compressor in *c. */
-p2p_status p2pi_cold_gains(p2p_context *m, double *gossip, double *dual, p2pi_compression *c);
+p2p_status p2pi_cold_gains(p2p_method_context *m, double *gossip, double *dual, p2pi_compression *c);
 /**
  * Choose the gains and the step size, or prepare to measure it. *flags: the flags of e for this compressor or range.
  */
-p2p_status p2pi_cold_parameters(p2pi_cold *self, p2p_context *m, unsigned *flags);
-p2p_status p2pi_dyna_cold_parameters(p2pi_cold *self, p2p_context *m, unsigned *flags);
+p2p_status p2pi_cold_parameters(p2pi_cold *self, p2p_method_context *m, unsigned *flags);
+p2p_status p2pi_dyna_cold_parameters(p2pi_cold *self, p2p_method_context *m, unsigned *flags);
 /** The initial_point and initial callbacks, which project x_0 and find the initial step size and range. */
-p2p_view p2pi_cold_initial_point(void *instance, p2p_context *m);
-void p2pi_cold_initial(void *instance, p2p_context *m);
+p2p_view p2pi_cold_initial_point(void *instance, p2p_method_context *m);
+void p2pi_cold_initial(void *instance, p2p_method_context *m);
 
 #endif

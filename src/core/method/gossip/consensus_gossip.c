@@ -24,12 +24,12 @@ typedef struct {
 /* ---- a round */
 
 static p2p_status
-consensus_send(void *instance, p2p_context *m)
+consensus_send(void *instance, p2p_method_context *m)
 {
     consensus *self = instance;
 
     p2pi_flows_settle(m, self->flows, self->own, m->x);
-    return p2p_send(m, self->e, p2p_view_of(m->x));
+    return p2p_collective_send(m, self->e, p2p_view_of(m->x));
 }
 
 /*
@@ -37,10 +37,10 @@ consensus_send(void *instance, p2p_context *m)
  * directly from the Laplacian in m->g.
  */
 static p2p_status
-consensus_receive(void *instance, p2p_context *m)
+consensus_receive(void *instance, p2p_method_context *m)
 {
     consensus *self = instance;
-    p2p_status st = p2p_laplacian(m, self->e, self->gossip, self->flows, m->g);
+    p2p_status st = p2p_collective_laplacian(m, self->e, self->gossip, self->flows, m->g);
 
     if (st == P2P_OK && self->flows == NULL)
         p2p_vec_axpy(m->x, -self->gossip, p2p_view_of(m->g));
@@ -55,7 +55,7 @@ consensus_receive(void *instance, p2p_context *m)
  * which then takes the gain for biased compressors. beta is the largest eigenvalue of I - W.
  */
 static p2p_status
-choose_gossip(consensus *self, p2p_context *m, p2pi_compression *c)
+choose_gossip(consensus *self, p2p_method_context *m, p2pi_compression *c)
 {
     p2p_status st = p2pi_scaled_class_of(m, c);
 
@@ -71,16 +71,16 @@ choose_gossip(consensus *self, p2p_context *m, p2pi_compression *c)
 /* ---- start */
 
 static p2p_status
-make_state(consensus *self, p2p_context *m, unsigned flags)
+make_state(consensus *self, p2p_method_context *m, unsigned flags)
 {
     P2P_TRY(p2pi_check_gossip(m, self->gossip));
-    P2P_TRY(p2p_vector(m, "own", P2P_OWN, 0, &self->own));
+    P2P_TRY(p2p_state_vector(m, "own", P2P_STATE_LOCAL, 0, &self->own));
     P2P_TRY(p2pi_flows_new(m, &self->flows));
     return p2pi_open_references(m, "e", 1, flags, &self->e);
 }
 
 static p2p_status
-choco_start(void *instance, p2p_context *m)
+choco_start(void *instance, p2p_method_context *m)
 {
     consensus *self = instance;
     p2pi_compression c = { .flags = 0 };
@@ -93,26 +93,26 @@ choco_start(void *instance, p2p_context *m)
 
 /*
  * The range must shrink more slowly than the disagreement, whose rate is about gossip times the spectral gap. As that
- * is an estimate, a range with automatic decay may widen again (P2P_WIDENS).
+ * is an estimate, a range with automatic decay may widen again (P2P_COLLECTIVE_WIDENS).
  */
 static p2p_status
-dyna_start(void *instance, p2p_context *m)
+dyna_start(void *instance, p2p_method_context *m)
 {
     consensus *self = instance;
 
     p2pi_if_auto(&self->gossip, 0.3);
-    P2P_TRY(make_state(self, m, p2p_is_auto(self->decay) ? P2P_WIDENS : 0));
+    P2P_TRY(make_state(self, m, p2p_is_auto(self->decay) ? P2P_COLLECTIVE_WIDENS : 0));
     if (p2p_is_auto(self->decay)) {
         P2P_TRY(p2pi_need_spectral_gap(m, "decay"));
         self->decay = 1 - 0.7 * fmin(self->gossip * m->setting->gap, 0.1);
     }
     if (p2p_is_auto(self->scale))
-        P2P_TRY(p2p_agree_max(m, &self->scale));
-    return p2p_range(m, self->e, &self->scale, self->decay);
+        P2P_TRY(p2p_method_agree_max(m, &self->scale));
+    return p2p_collective_set_range(m, self->e, &self->scale, self->decay);
 }
 
 static void
-initial(void *instance, p2p_context *m)
+initial(void *instance, p2p_method_context *m)
 {
     consensus *self = instance;
 

@@ -40,7 +40,7 @@ is_cta(const dgd *self)
 
 /* Each pass has one gradient step. cta sends x in the first pass, atc in the last one. */
 static bool
-mixes(const dgd *self, const p2p_context *m)
+mixes(const dgd *self, const p2p_method_context *m)
 {
     return m->pass == (is_cta(self) ? 0 : (size_t)self->local - 1);
 }
@@ -50,26 +50,26 @@ mixes(const dgd *self, const p2p_context *m)
  * pass of cta, where it overlaps with communication.
  */
 static bool
-is_ahead(const dgd *self, p2p_context *m)
+is_ahead(const dgd *self, p2p_method_context *m)
 {
     m->draw = m->round * (uint32_t)self->local + (uint32_t)m->pass;
     return !is_cta(self) || m->pass > 0;
 }
 
 static p2p_view
-dgd_send_point(void *self, p2p_context *m)
+dgd_send_point(void *self, p2p_method_context *m)
 {
-    return is_ahead(self, m) ? p2p_view_of(m->x) : p2p_nothing;
+    return is_ahead(self, m) ? p2p_view_of(m->x) : P2P_NO_VECTOR;
 }
 
 static p2p_view
-dgd_receive_point(void *self, p2p_context *m)
+dgd_receive_point(void *self, p2p_method_context *m)
 {
-    return is_ahead(self, m) ? p2p_nothing : p2p_view_of(m->x);
+    return is_ahead(self, m) ? P2P_NO_VECTOR : p2p_view_of(m->x);
 }
 
 static p2p_status
-dgd_send(void *instance, p2p_context *m)
+dgd_send(void *instance, p2p_method_context *m)
 {
     dgd *self = instance;
 
@@ -77,44 +77,44 @@ dgd_send(void *instance, p2p_context *m)
         P2P_TRY(p2pi_prox_step(m, m->step, m->g, m->x));
     if (!mixes(self, m))
         return P2P_OK;
-    return p2p_send(m, self->mix, p2p_view_of(m->x));
+    return p2p_collective_send(m, self->mix, p2p_view_of(m->x));
 }
 
 static p2p_status
-dgd_receive(void *instance, p2p_context *m)
+dgd_receive(void *instance, p2p_method_context *m)
 {
     dgd *self = instance;
 
     if (!mixes(self, m))
         return P2P_OK;
     if (!is_cta(self))
-        return p2p_receive(m, self->mix, m->x);
+        return p2p_collective_receive(m, self->mix, m->x);
     /* x = sum_j w_ij x_j - step g */
-    P2P_TRY(p2p_receive_into(m, self->mix, -m->step, p2p_view_of(m->g), 1, m->x));
-    return p2p_prox(m, m->step, m->x);
+    P2P_TRY(p2p_collective_receive_into(m, self->mix, -m->step, p2p_view_of(m->g), 1, m->x));
+    return p2p_method_prox(m, m->step, m->x);
 }
 
 /* ---- automatic parameters */
 
 /* Prefer cta, unless a robust aggregator on an incomplete graph may make it oscillate (see above). */
 static void
-choose_order(dgd *self, p2p_context *m)
+choose_order(dgd *self, p2p_method_context *m)
 {
-    const p2p_setting *s = m->setting;
+    const p2p_run_info *s = m->setting;
     const bool may_oscillate = p2pi_may_oscillate(s);
 
     if (self->order == AUTO)
         self->order = may_oscillate ? ATC : CTA;
     if (may_oscillate && is_cta(self))
-        p2p_warn(m, "method \"%s\" can diverge if aggregator \"%s\" discards the local iterate; use order=atc",
-                 s->method, s->aggregator);
+        p2p_method_warn(m, "method \"%s\" can diverge if aggregator \"%s\" discards the local iterate; use order=atc",
+                        s->method, s->aggregator);
 }
 
 /* ---- start */
 
-/* The automatic step size is half the stability limit, limit / L. P2P_BY_RULE in `flags` enables the aggregator. */
+/* The automatic step size is half the stability limit, limit / L. P2P_COLLECTIVE_AGGREGATED in `flags` enables the aggregator. */
 static p2p_status
-start(dgd *self, p2p_context *m, unsigned flags)
+start(dgd *self, p2p_method_context *m, unsigned flags)
 {
     double limit;
 
@@ -122,18 +122,18 @@ start(dgd *self, p2p_context *m, unsigned flags)
     limit = is_cta(self) ? 2 - m->setting->beta : 2;
     P2P_TRY(p2pi_mixing_step(m, limit / 2, limit, (double)self->local));
     m->separable = self->local == 1 ? P2P_SEPARABLE_BY_ENTRIES : P2P_INSEPARABLE;
-    p2p_repeat(m, (size_t)self->local);
-    return p2pi_open_plain(m, &self->mix, P2P_GOSSIP, flags);
+    p2p_method_set_passes(m, (size_t)self->local);
+    return p2pi_open_plain(m, &self->mix, P2P_ROUTE_GOSSIP, flags);
 }
 
 static p2p_status
-dgd_start(void *self, p2p_context *m)
+dgd_start(void *self, p2p_method_context *m)
 {
-    return start(self, m, P2P_BY_RULE);
+    return start(self, m, P2P_COLLECTIVE_AGGREGATED);
 }
 
 static p2p_status
-one_peer_start(void *self, p2p_context *m)
+one_peer_start(void *self, p2p_method_context *m)
 {
     return start(self, m, 0);
 }

@@ -42,9 +42,10 @@ is_rotated(const char *spec)
 bool
 p2pi_rotation_pays(const char *spec, unsigned traits, double error)
 {
-    if ((traits & (P2P_LOSSLESS | P2P_UNBIASED)) || p2p_has_error_feedback(traits) || is_rotated(spec))
+    if ((traits & (P2P_COMPRESSOR_LOSSLESS | P2P_COMPRESSOR_UNBIASED)) || p2p_has_error_feedback(traits) ||
+        is_rotated(spec))
         return false;
-    return (traits & P2P_ABSOLUTE) || error > NEGLIGIBLE_ERROR;
+    return (traits & P2P_COMPRESSOR_ABSOLUTE) || error > NEGLIGIBLE_ERROR;
 }
 
 double
@@ -55,21 +56,21 @@ p2pi_excess_error(double error)
 
 /* *error is that of the rotated compressor if *flags asks for one. */
 static p2p_status
-measure_error(p2p_context *m, unsigned *flags, double *error)
+measure_error(p2p_method_context *m, unsigned *flags, double *error)
 {
     const p2p_compressor_constants *c;
     char rotated[P2PI_SPEC_MAX + sizeof "rotated()"];
 
-    P2P_TRY(p2p_constants(m, NULL, 0, &c, error));
+    P2P_TRY(p2p_method_compressor_constants(m, NULL, 0, &c, error));
     *flags = p2pi_rotation_pays(m->setting->compressor, c->traits, *error) ? P2PI_ROTATED : 0;
     if (*flags == 0)
         return P2P_OK;
     snprintf(rotated, sizeof rotated, "rotated(%s)", m->setting->compressor);
-    return p2p_constants(m, rotated, 0, &c, error);
+    return p2p_method_compressor_constants(m, rotated, 0, &c, error);
 }
 
 p2p_status
-p2pi_error_gains(p2p_context *m, double most, double *gossip, double *dual, p2pi_reference_gains *references)
+p2pi_error_gains(p2p_method_context *m, double most, double *gossip, double *dual, p2pi_reference_gains *references)
 {
     const double beta = m->setting->nodes > 1 ? m->setting->beta : 1;
     double error = 0, excess, fine;

@@ -21,7 +21,7 @@
 
 #include "core/base/rotation_flags.h"
 
-#include <p2popt/method.h>
+#include <p2popt/unstable/method.h>
 #include <stdbool.h>
 
 /** The members of p2p_collective_config that the rule chooses. */
@@ -45,9 +45,9 @@ double p2pi_excess_error(double error);
  * Set *gossip and *dual if they are auto, and always *references. If both are given, the compressor is not rotated.
  *
  * @param most the product of gossip and beta without compression.
- * @return P2P_OK, or an error of p2p_constants or p2pi_check_gains.
+ * @return P2P_OK, or an error of p2p_method_compressor_constants or p2pi_check_gains.
  */
-p2p_status p2pi_error_gains(p2p_context *m, double most, double *gossip, double *dual,
+p2p_status p2pi_error_gains(p2p_method_context *m, double most, double *gossip, double *dual,
                             p2pi_reference_gains *references);
 
 #endif

@@ -5,25 +5,26 @@
 #include "core/method/automatic.h"
 
 /** Open a collective of compressed differences q. Receivers use h + q, then the reference h moves by rate q. */
-p2p_status p2pi_open_references(p2p_context *m, const char *name, double rate, unsigned flags, p2p_collective **out);
+p2p_status p2pi_open_references(p2p_method_context *m, const char *name, double rate, unsigned flags,
+                                p2p_collective **out);
 
 /** Fails with P2P_EINVAL if gossip exceeds 1/beta or dual exceeds gossip. */
-p2p_status p2pi_check_gains(const p2p_context *m, double gossip, double dual);
+p2p_status p2pi_check_gains(const p2p_method_context *m, double gossip, double dual);
 
 /** x -= gossip sum_j w_ij (e_i - e_j). */
-p2p_status p2pi_consensus_step(p2p_context *m, p2p_collective *e, double gossip);
+p2p_status p2pi_consensus_step(p2p_method_context *m, p2p_collective *e, double gossip);
 
 /** Point function for the gradient at x_{k+1}, with the minibatch of the next round. */
-p2p_view p2pi_at_new_x(void *self, p2p_context *m);
+p2p_view p2pi_at_new_x(void *self, p2p_method_context *m);
 
 /**
  * Create per-edge flows (flow updating) for a method that conserves a sum over the swarm, such as gradient tracking
  * or average consensus. A node's value is its own term minus the accumulated flows over its edges, so the sum is
  * conserved even if an edge fails. *out is NULL on a time-varying graph.
  */
-p2p_status p2pi_flows_new(p2p_context *m, p2p_duals **out);
+p2p_status p2pi_flows_new(p2p_method_context *m, p2p_duals **out);
 /** held = own - flows. If flows is NULL, held is unchanged. */
-void p2pi_flows_settle(const p2p_context *m, const p2p_duals *flows, p2p_vec own, p2p_vec held);
+void p2pi_flows_settle(const p2p_method_context *m, const p2p_duals *flows, p2p_vec own, p2p_vec held);
 
 /** The variant of its round that a method selected in `start`. The callbacks receive `state` as their instance. */
 typedef struct {
@@ -32,7 +33,7 @@ typedef struct {
 } p2pi_chosen_round;
 
 #define P2PI_FORWARD(type, result, function)                                                                         \
-    static result forward_##function(void *instance, p2p_context *m)                                                 \
+    static result forward_##function(void *instance, p2p_method_context *m)                                          \
     {                                                                                                                \
         const type *self = instance;                                                                                 \
         return self->round.stage->function(self->round.state, m);                                                    \
@@ -44,7 +45,7 @@ typedef struct {
     P2PI_FORWARD(type, p2p_status, receive)                                                                          \
     static const p2p_stage list[] = { { forward_send_point, forward_send, NULL, forward_receive } }
 
-/** Result of p2p_laplacian that the method does not need. */
+/** Result of p2p_collective_laplacian that the method does not need. */
 #define P2PI_UNWANTED(m) ((p2p_vec){ NULL, (m)->x.dim, (m)->x.type })
 
 #define P2PI_OPTION_GOSSIP(type) P2PI_GAIN("gossip", "(0", NULL, "consensus step size, at most 1/beta", type, gossip)

@@ -13,16 +13,16 @@
  * as it is.
  */
 static p2p_view
-at_x_or_probe(void *instance, p2p_context *m)
+at_x_or_probe(void *instance, p2p_method_context *m)
 {
     const p2pi_cold *self = instance;
 
-    return p2p_round_rests(m) ? p2p_nothing : p2pi_measured_step_ask(&self->step, m, p2p_view_of(m->x));
+    return p2p_round_rests(m) ? P2P_NO_VECTOR : p2pi_measured_step_ask(&self->step, m, p2p_view_of(m->x));
 }
 
 /* Adapt the step size and send prox(y_i), leaving y_i = x_i - step (grad f_i(x_i) + d_i) in m->g. */
 static p2p_status
-send_prox_of_y(void *instance, p2p_context *m)
+send_prox_of_y(void *instance, p2p_method_context *m)
 {
     p2pi_cold *self = instance;
     const p2p_vec y = m->g, sent = self->step.trial;
@@ -40,15 +40,15 @@ send_prox_of_y(void *instance, p2p_context *m)
     m->dual_gain = self->dual;
     p2p_tag(m, self->e, (const float[]){ p2pi_step_tag(m, 1) });
     p2p_vec_copy(sent, p2p_view_of(y));
-    P2P_TRY(p2p_prox(m, m->step, sent));
-    return p2p_send(m, self->e, p2p_view_of(sent));
+    P2P_TRY(p2p_method_prox(m, m->step, sent));
+    return p2p_collective_send(m, self->e, p2p_view_of(sent));
 }
 
 /*
  * Update d_i and set x_i = prox(y_i - gossip step s_i). The factor `step` offsets the division in the edge weights.
  */
 static p2p_status
-update_with_weights(void *instance, p2p_context *m)
+update_with_weights(void *instance, p2p_method_context *m)
 {
     p2pi_cold *self = instance;
     const p2p_view y = p2p_view_of(m->g);
@@ -60,7 +60,7 @@ update_with_weights(void *instance, p2p_context *m)
     P2P_TRY(p2p_laplacian_into(m, self->e, m->dual_gain, self->d, y, -self->gossip * m->step, m->x));
     /* Read the neighbours' step sizes from tag 0, for the next adaptation. */
     p2pi_measured_step_hear(&self->step, m, self->e, 0);
-    return p2p_prox(m, m->step, m->x);
+    return p2p_method_prox(m, m->step, m->x);
 }
 
 const p2p_stage p2pi_measured_cold_round = {

@@ -15,12 +15,12 @@
 #include <sys/param.h>
 
 p2p_status
-p2pi_measured_mu_start(p2pi_measured_mu *self, p2p_context *m)
+p2pi_measured_mu_start(p2pi_measured_mu *self, p2p_method_context *m)
 {
-    P2P_TRY(p2p_number(m, "step-mu", P2P_OWN, &self->q));
-    P2P_TRY(p2p_number(m, "measures-mu", P2P_OWN, &self->begun));
-    P2P_TRY(p2p_vector(m, "mean-point", P2P_OWN, 0, &self->x));
-    return p2p_vector(m, "mean-gradient", P2P_OWN, 0, &self->g);
+    P2P_TRY(p2p_state_scalar(m, "step-mu", P2P_STATE_LOCAL, &self->q));
+    P2P_TRY(p2p_state_scalar(m, "measures-mu", P2P_STATE_LOCAL, &self->begun));
+    P2P_TRY(p2p_state_vector(m, "mean-point", P2P_STATE_LOCAL, 0, &self->x));
+    return p2p_state_vector(m, "mean-gradient", P2P_STATE_LOCAL, 0, &self->g);
 }
 
 /* Entries per block. Blocks of four vectors of doubles fit in the L1 cache together. */
@@ -58,7 +58,8 @@ update_piece(p2p_vec mean_x, p2p_vec mean_g, p2p_view x, p2p_view g, double kept
  * adopted in full.
  */
 void
-p2pi_measured_mu_update(p2pi_measured_mu *self, const p2p_context *m, p2p_view x, double damping, double mixing)
+p2pi_measured_mu_update(p2pi_measured_mu *self, const p2p_method_context *m, p2p_view x, double damping,
+                        double mixing)
 {
     const double kept = self->begun ? 1 - damping : 0;
     secant s = { 0 };
@@ -80,7 +81,7 @@ p2pi_measured_mu_update(p2pi_measured_mu *self, const p2p_context *m, p2p_view x
 
 /* Averages q with the estimates that the neighbours attached to their messages. */
 void
-p2pi_measured_mu_hear(p2pi_measured_mu *self, p2p_context *m, const p2p_collective *c, size_t tag)
+p2pi_measured_mu_hear(p2pi_measured_mu *self, p2p_method_context *m, const p2p_collective *c, size_t tag)
 {
     float tags[P2P_TAGS_MAX];
     size_t heard = 0;

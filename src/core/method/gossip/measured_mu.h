@@ -14,7 +14,7 @@
 #ifndef P2PI_MEASURED_MU_H
 #define P2PI_MEASURED_MU_H
 
-#include <p2popt/method.h>
+#include <p2popt/unstable/method.h>
 
 /** All members are checkpointed. */
 typedef struct {
@@ -23,10 +23,11 @@ typedef struct {
     p2p_vec x, g; /* the running means; no data: mu is not measured */
 } p2pi_measured_mu;
 
-p2p_status p2pi_measured_mu_start(p2pi_measured_mu *self, p2p_context *m);
+p2p_status p2pi_measured_mu_start(p2pi_measured_mu *self, p2p_method_context *m);
 /** Call in `send`, with m->g the gradient at x. `mixing` is the fraction of disagreement gossip removes per round. */
-void p2pi_measured_mu_update(p2pi_measured_mu *self, const p2p_context *m, p2p_view x, double damping, double mixing);
+void p2pi_measured_mu_update(p2pi_measured_mu *self, const p2p_method_context *m, p2p_view x, double damping,
+                             double mixing);
 /** In `receive`: average q with the tag number `tag` of the neighbours. */
-void p2pi_measured_mu_hear(p2pi_measured_mu *self, p2p_context *m, const p2p_collective *c, size_t tag);
+void p2pi_measured_mu_hear(p2pi_measured_mu *self, p2p_method_context *m, const p2p_collective *c, size_t tag);
 
 #endif

@@ -19,7 +19,7 @@
  * size by 4.
  *
  * No global agreement is needed. The method attaches its step size to each message as a tag and weights its edges
- * accordingly (P2P_WEIGHTED). It must apply the prox before sending, so that its fixed point is independent of the
+ * accordingly (P2P_COLLECTIVE_WEIGHTED). It must apply the prox before sending, so that its fixed point is independent of the
  * step sizes.
  *
  * Source of the single-node rule: Malitsky, Mishchenko, "Adaptive gradient descent without descent", ICML 2020,
@@ -31,7 +31,7 @@
 #include "core/method/first_step.h"
 #include "core/problem/noise.h"
 
-#include <p2popt/method.h>
+#include <p2popt/unstable/method.h>
 #include <stdbool.h>
 
 /** The smallest step size, chosen so that its inverse fits in a tag, which is a float. */
@@ -67,17 +67,18 @@ typedef struct {
  * Returns true if adaptive step sizes are possible; only then does the run plan withhold L. Of `setting`, it reads
  * only batch, noisy_rounds and robust.
  */
-bool p2pi_step_is_measurable(const p2p_setting *setting, const p2p_problem *problem,
+bool p2pi_step_is_measurable(const p2p_run_info *setting, const p2p_problem *problem,
                              const p2p_method_options *options);
 
 /**
- * Prepare to measure if the step size is auto, L is unknown and the gradients are exact. Else call p2p_auto_step with
+ * Prepare to measure if the step size is auto, L is unknown and the gradients are exact. Else call p2p_method_auto_step with
  * `factor` and `limit`. cap: the largest stable step size of the method in units of 1 / L, with a margin.
  */
-p2p_status p2pi_measured_step_start(p2pi_measured_step *self, p2p_context *m, const p2p_method_options *options,
-                                    double factor, double limit, double cap);
+p2p_status p2pi_measured_step_start(p2pi_measured_step *self, p2p_method_context *m,
+                                    const p2p_method_options *options, double factor, double limit, double cap);
 /** Start for a method with its own step size rule, which uses only the initial search and the neighbours' values. */
-p2p_status p2pi_measured_step_open(p2pi_measured_step *self, p2p_context *m, const p2p_method_options *options);
+p2p_status p2pi_measured_step_open(p2pi_measured_step *self, p2p_method_context *m,
+                                   const p2p_method_options *options);
 
 static inline bool
 p2pi_step_is_measured(const p2pi_measured_step *self)
@@ -86,16 +87,16 @@ p2pi_step_is_measured(const p2pi_measured_step *self)
 }
 
 /** The method's initial_point and initial callbacks, which project x_0 and search for the first step size. */
-p2p_view p2pi_measured_step_point(p2pi_measured_step *self, p2p_context *m);
-void p2pi_measured_step_initial(p2pi_measured_step *self, p2p_context *m);
+p2p_view p2pi_measured_step_point(p2pi_measured_step *self, p2p_method_context *m);
+void p2pi_measured_step_initial(p2pi_measured_step *self, p2p_method_context *m);
 
 /**
  * Call in `send_point`. Returns a probe point, or x, which must be the same in all passes. Also tells the engine to
  * accept a non-finite gradient if the node can recover from it.
  */
-p2p_view p2pi_measured_step_ask(const p2pi_measured_step *self, p2p_context *m, p2p_view x);
+p2p_view p2pi_measured_step_ask(const p2pi_measured_step *self, p2p_method_context *m, p2p_view x);
 /** Call first in `send`, to process this pass's gradient and decide whether another pass follows. */
-void p2pi_measured_step_measure(p2pi_measured_step *self, p2p_context *m, p2p_view x);
+void p2pi_measured_step_measure(p2pi_measured_step *self, p2p_method_context *m, p2p_view x);
 
 /** Returns true if another pass follows. `send` and `receive` must then do nothing else. */
 static inline bool
@@ -108,17 +109,17 @@ p2pi_measured_step_probes(const p2pi_measured_step *self)
  * Call in the `send` of the last pass, with m->g the gradient at x, to set m->step. A rollback also resets m->x and
  * m->g. Fails with P2P_EINVAL if the gradients are stochastic.
  */
-p2p_status p2pi_measured_step_update(p2pi_measured_step *self, p2p_context *m, p2p_view x);
+p2p_status p2pi_measured_step_update(p2pi_measured_step *self, p2p_method_context *m, p2p_view x);
 /** Reset m->x and m->g to the last point and its gradient, and return a smaller step size for the next attempt. */
-double p2pi_measured_step_back(p2pi_measured_step *self, p2p_context *m);
+double p2pi_measured_step_back(p2pi_measured_step *self, p2p_method_context *m);
 /** Returns the tag gain / m->step, or 0 if the step size is unknown. */
-float p2pi_step_tag(const p2p_context *m, double gain);
+float p2pi_step_tag(const p2p_method_context *m, double gain);
 /**
  * The `send` of a round that rests (p2p_round_rests): no innovation, with tags whose first one, the gain, is 0. An edge
  * uses the smaller gain of its ends, so it is idle whether or not the neighbour rests too.
  */
-p2p_status p2pi_send_at_rest(p2p_context *m, p2p_collective *c, const float *tags);
+p2p_status p2pi_send_at_rest(p2p_method_context *m, p2p_collective *c, const float *tags);
 /** Call in `receive` to update `least` and `largest`. Tag number `tag` must hold p2pi_step_tag(m, 1). */
-void p2pi_measured_step_hear(p2pi_measured_step *self, p2p_context *m, const p2p_collective *c, size_t tag);
+void p2pi_measured_step_hear(p2pi_measured_step *self, p2p_method_context *m, const p2p_collective *c, size_t tag);
 
 #endif

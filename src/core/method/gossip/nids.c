@@ -29,13 +29,13 @@ typedef struct {
 /* ---- a round */
 
 static bool
-mixes(const nids *self, const p2p_context *m)
+mixes(const nids *self, const p2p_method_context *m)
 {
     return m->round > 0 || self->mixed;
 }
 
 static p2p_status
-nids_send(void *instance, p2p_context *m)
+nids_send(void *instance, p2p_method_context *m)
 {
     nids *self = instance;
     const double r = m->step / m->step_before;
@@ -50,23 +50,23 @@ nids_send(void *instance, p2p_context *m)
         p2p_vec_combine(h, 1, p2p_view_of(m->x), -m->step, p2p_view_of(m->g));
         p2p_vec_sub(u, p2p_view_of(h), p2p_duals_sum(m, self->p));
         self->begun = 1;
-        return mixes(self, m) ? p2p_send(m, self->mix, p2p_view_of(u)) : P2P_OK;
+        return mixes(self, m) ? p2p_collective_send(m, self->mix, p2p_view_of(u)) : P2P_OK;
     }
     p2p_vec_combine3(u, 1 + r, p2p_view_of(m->x), -m->step, p2p_view_of(m->g), -r, p2p_view_of(h));
     /* h^k = u^k - r (x^k - h^{k-1}) */
     p2p_vec_combine3(h, 1, p2p_view_of(u), -r, p2p_view_of(m->x), r, p2p_view_of(h));
-    return p2p_send(m, self->mix, p2p_view_of(u));
+    return p2p_collective_send(m, self->mix, p2p_view_of(u));
 }
 
 static p2p_status
-nids_receive(void *instance, p2p_context *m)
+nids_receive(void *instance, p2p_method_context *m)
 {
     nids *self = instance;
 
     if (mixes(self, m))
-        P2P_TRY(p2p_laplacian(m, self->mix, self->lazy, self->p, P2PI_UNWANTED(m)));
+        P2P_TRY(p2p_collective_laplacian(m, self->mix, self->lazy, self->p, P2PI_UNWANTED(m)));
     p2p_vec_sub(m->x, p2p_view_of(self->h), p2p_duals_sum(m, self->p));
-    return p2p_prox(m, m->step, m->x);
+    return p2p_method_prox(m, m->step, m->x);
 }
 
 /* ---- start */
@@ -76,7 +76,7 @@ nids_receive(void *instance, p2p_context *m)
  * lazy < 2/3. The automatic step size is 1 / L, and the stability limit 2 / L.
  */
 static p2p_status
-nids_start(void *instance, p2p_context *m)
+nids_start(void *instance, p2p_method_context *m)
 {
     nids *self = instance;
     const double beta = m->setting->beta, least = 1 - self->lazy * beta;
@@ -91,10 +91,10 @@ nids_start(void *instance, p2p_context *m)
                         "lazy=%g diverges if aggregator \"%s\" discards the local iterate: expected lazy below 2/3",
                         self->lazy, m->setting->aggregator);
     m->separable = P2P_SEPARABLE_BY_ENTRIES;
-    P2P_TRY(p2p_auto_step(m, 1, 2));
-    P2P_TRY(p2pi_open_plain(m, &self->mix, P2P_GOSSIP, P2P_BY_RULE));
-    P2P_TRY(p2p_number(m, "begun", P2P_OWN, &self->begun));
-    P2P_TRY(p2p_vector(m, "h", P2P_OWN, 0, &self->h));
+    P2P_TRY(p2p_method_auto_step(m, 1, 2));
+    P2P_TRY(p2pi_open_plain(m, &self->mix, P2P_ROUTE_GOSSIP, P2P_COLLECTIVE_AGGREGATED));
+    P2P_TRY(p2p_state_scalar(m, "begun", P2P_STATE_LOCAL, &self->begun));
+    P2P_TRY(p2p_state_vector(m, "h", P2P_STATE_LOCAL, 0, &self->h));
     return p2p_duals_new(m, "p", &self->p);
 }
 

@@ -36,13 +36,13 @@ static const double shortest = 1e-25, longest = 1e30; /* floats must hold r, and
  * step to report. Test: a_tiny_bound_does_not_set_the_first_length.
  */
 static double
-first_length(p2p_context *m, p2p_vec scratch)
+first_length(p2p_method_context *m, p2p_vec scratch)
 {
     const p2p_view x = p2p_view_of(m->x);
     const double norm = p2p_vec_norm2(x);
 
     p2p_vec_zero(scratch);
-    (void)p2p_prox(m, 0, scratch);
+    (void)p2p_method_prox(m, 0, scratch);
     const bool shows_units = norm > 0 && p2p_vec_distance(x, p2p_view_of(scratch)) > SAME_POINT * norm;
 
     return fmax(norm / sqrt((double)x.dim) / FIRST_LENGTH_DIVISOR, shows_units ? shortest : FALLBACK_LENGTH);
@@ -54,7 +54,7 @@ first_length(p2p_context *m, p2p_vec scratch)
  * noisy_nodes_move_even_if_all_have_joined.
  */
 void
-p2pi_noisy_step_begin(p2pi_noisy_step *self, p2p_context *m)
+p2pi_noisy_step_begin(p2pi_noisy_step *self, p2p_method_context *m)
 {
     self->rounds++;
     if (self->r > 0)
@@ -67,7 +67,7 @@ p2pi_noisy_step_begin(p2pi_noisy_step *self, p2p_context *m)
 
 /* factor n^(1/4) r for n nodes, scaled by the step size schedule. */
 double
-p2pi_noisy_step_length(const p2pi_noisy_step *self, const p2p_context *m, double factor)
+p2pi_noisy_step_length(const p2pi_noisy_step *self, const p2p_method_context *m, double factor)
 {
     return factor * sqrt(sqrt((double)m->setting->nodes)) * self->r * m->scheduled;
 }
@@ -104,7 +104,7 @@ mix(p2pi_noisy_step *self, const p2p_edge *edges, size_t count)
 }
 
 static double
-rms_distance_from_origin(const p2pi_noisy_step *self, const p2p_context *m)
+rms_distance_from_origin(const p2pi_noisy_step *self, const p2p_method_context *m)
 {
     const p2p_view x = p2p_view_of(m->x), origin = p2p_view_of(self->origin);
     double squares = 0;
@@ -134,7 +134,7 @@ target_length(double distance, double local, uint32_t round)
  * Test: test_a_tiny_initial_point_is_as_good_as_zero.
  */
 static double
-least_length(const p2pi_noisy_step *self, const p2p_context *m, bool leads_outwards)
+least_length(const p2pi_noisy_step *self, const p2p_method_context *m, bool leads_outwards)
 {
     if (m->round >= SEARCH_ROUNDS || !leads_outwards)
         return shortest;
@@ -147,7 +147,8 @@ least_length(const p2pi_noisy_step *self, const p2p_context *m, bool leads_outwa
  * Mixes r and b with the neighbours, and moves r towards its target within the factors LENGTH_FALL and LENGTH_RISE.
  */
 void
-p2pi_noisy_step_update(p2pi_noisy_step *self, const p2p_context *m, double local, const p2p_edge *edges, size_t count)
+p2pi_noisy_step_update(p2pi_noisy_step *self, const p2p_method_context *m, double local, const p2p_edge *edges,
+                       size_t count)
 {
     const double target =
         fmax(LENGTH_FALL * self->r, target_length(rms_distance_from_origin(self, m), local, m->round));
@@ -161,7 +162,8 @@ p2pi_noisy_step_update(p2pi_noisy_step *self, const p2p_context *m, double local
 
 /* If no distance is gained, r decays like 1 / sqrt(round), as `target` does at a constant distance. */
 void
-p2pi_noisy_step_update_by_gain(p2pi_noisy_step *self, const p2p_context *m, bool leads_outwards, double *distance)
+p2pi_noisy_step_update_by_gain(p2pi_noisy_step *self, const p2p_method_context *m, bool leads_outwards,
+                               double *distance)
 {
     const double now = rms_distance_from_origin(self, m), gain = leads_outwards ? fmax(0, now - *distance) : 0;
     const double earned = self->r * (1 - 0.5 / (m->round + TARGET_DELAY)) + target_length(gain, 1, m->round);
@@ -174,11 +176,11 @@ p2pi_noisy_step_update_by_gain(p2pi_noisy_step *self, const p2p_context *m, bool
 }
 
 p2p_status
-p2pi_noisy_step_start(p2pi_noisy_step *self, p2p_context *m)
+p2pi_noisy_step_start(p2pi_noisy_step *self, p2p_method_context *m)
 {
-    P2P_TRY(p2p_number(m, "length", P2P_OWN, &self->r));
-    P2P_TRY(p2p_number(m, "brake", P2P_OWN, &self->b));
-    P2P_TRY(p2p_number(m, "noisy-rounds", P2P_OWN, &self->rounds));
-    P2P_TRY(p2p_number(m, "follows", P2P_OWN, &self->follows));
-    return p2p_vector(m, "origin", P2P_OWN, 0, &self->origin);
+    P2P_TRY(p2p_state_scalar(m, "length", P2P_STATE_LOCAL, &self->r));
+    P2P_TRY(p2p_state_scalar(m, "brake", P2P_STATE_LOCAL, &self->b));
+    P2P_TRY(p2p_state_scalar(m, "noisy-rounds", P2P_STATE_LOCAL, &self->rounds));
+    P2P_TRY(p2p_state_scalar(m, "follows", P2P_STATE_LOCAL, &self->follows));
+    return p2p_state_vector(m, "origin", P2P_STATE_LOCAL, 0, &self->origin);
 }

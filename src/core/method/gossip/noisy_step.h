@@ -32,16 +32,16 @@ typedef struct {
     const double *units; /* in which r measures each entry; NULL: 1 */
 } p2pi_noisy_step;
 
-p2p_status p2pi_noisy_step_start(p2pi_noisy_step *self, p2p_context *m);
+p2p_status p2pi_noisy_step_start(p2pi_noisy_step *self, p2p_method_context *m);
 /** Call in the first `send` of each round. Initialises r and `origin` (x_0) if necessary. */
-void p2pi_noisy_step_begin(p2pi_noisy_step *self, p2p_context *m);
+void p2pi_noisy_step_begin(p2pi_noisy_step *self, p2p_method_context *m);
 /** Returns factor n^(1/4) r times the schedule: the step size before its division by the size of an entry. */
-double p2pi_noisy_step_length(const p2pi_noisy_step *self, const p2p_context *m, double factor);
+double p2pi_noisy_step_length(const p2pi_noisy_step *self, const p2p_method_context *m, double factor);
 /** Returns <v, x_0 - x>, a term of b. For a gradient v, it is positive if the step leads away from x_0. */
 double p2pi_noisy_step_outwards(const p2pi_noisy_step *self, p2p_view v, p2p_view x);
 void p2pi_noisy_step_tag(const p2pi_noisy_step *self, float tags[P2PI_NOISY_TAGS]);
 /** Update r and b from the tags in `edges`, at the end of a round of `local` local steps. */
-void p2pi_noisy_step_update(p2pi_noisy_step *self, const p2p_context *m, double local, const p2p_edge *edges,
+void p2pi_noisy_step_update(p2pi_noisy_step *self, const p2p_method_context *m, double local, const p2p_edge *edges,
                             size_t count);
 /**
  * The update of a robust run (robust_step.h), in which the caller has already combined r with its neighbours. r grows
@@ -49,7 +49,7 @@ void p2pi_noisy_step_update(p2pi_noisy_step *self, const p2p_context *m, double 
  *
  * @param distance rms(x - x_0) at the previous call, which this call updates.
  */
-void p2pi_noisy_step_update_by_gain(p2pi_noisy_step *self, const p2p_context *m, bool leads_outwards,
+void p2pi_noisy_step_update_by_gain(p2pi_noisy_step *self, const p2p_method_context *m, bool leads_outwards,
                                     double *distance);
 
 #endif

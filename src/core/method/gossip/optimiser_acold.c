@@ -22,7 +22,7 @@ static const double IDLE_DECAY = 0.9;
 
 typedef struct {
     double gossip, dual;
-    const p2p_optimiser *optimiser; /* the application's optimiser, restricted to this part */
+    const p2p_optimiser_buffers *optimiser; /* the application's optimiser, restricted to this part */
     const p2p_layer *layers;
     size_t layer_count;
     p2p_collective *e; /* the references e_j */
@@ -37,7 +37,7 @@ typedef struct {
 static bool
 has_sizes(const p2pi_optimiser_acold *self)
 {
-    return self->optimiser->squares.data != NULL;
+    return self->optimiser->second_moments.data != NULL;
 }
 
 /*
@@ -46,7 +46,7 @@ has_sizes(const p2pi_optimiser_acold *self)
  * test_a_node_that_returns_gets_the_second_moments.
  */
 static bool
-lacks_sizes(const p2pi_optimiser_acold *self, const p2p_context *m)
+lacks_sizes(const p2pi_optimiser_acold *self, const p2p_method_context *m)
 {
     return has_sizes(self) && m->round > 0 && self->rounds == 0;
 }
@@ -56,7 +56,7 @@ lacks_sizes(const p2pi_optimiser_acold *self, const p2p_context *m)
  * gradients would get huge duals. Test: test_two_neighbours_that_return_together_keep_small_duals.
  */
 static bool
-lacks_levels(const p2pi_optimiser_acold *self, const p2p_context *m)
+lacks_levels(const p2pi_optimiser_acold *self, const p2p_method_context *m)
 {
     return has_sizes(self) && self->sizes.exchanges == 0 && !p2pi_gradient_sizes_are_due(&self->sizes, m);
 }
@@ -65,19 +65,19 @@ lacks_levels(const p2pi_optimiser_acold *self, const p2p_context *m)
 
 /*
  * d_i is handed to the application only now, because silent edges decay between rounds (edge_decay.h). The
- * application fills in the rates of the layers that it trains. `uses_squares` tells it whether this round needs its
+ * application fills in the rates of the layers that it trains. `uses_second_moments` tells it whether this round needs its
  * second moments.
  */
 static p2p_view
-at_x(void *instance, p2p_context *m)
+at_x(void *instance, p2p_method_context *m)
 {
     const p2pi_optimiser_acold *self = instance;
-    const p2p_optimiser *optimiser = self->optimiser;
+    const p2p_optimiser_buffers *optimiser = self->optimiser;
 
     p2p_vec_copy(optimiser->dual, p2p_duals_sum(m, self->d));
-    memset(optimiser->rates, 0, self->layer_count * sizeof *optimiser->rates);
-    if (has_sizes(self) && optimiser->uses_squares != NULL)
-        *optimiser->uses_squares = lacks_sizes(self, m) || p2pi_gradient_sizes_are_due(&self->sizes, m);
+    memset(optimiser->learning_rates, 0, self->layer_count * sizeof *optimiser->learning_rates);
+    if (has_sizes(self) && optimiser->uses_second_moments != NULL)
+        *optimiser->uses_second_moments = lacks_sizes(self, m) || p2pi_gradient_sizes_are_due(&self->sizes, m);
     return p2p_view_of(m->x);
 }
 
@@ -87,12 +87,12 @@ at_x(void *instance, p2p_context *m)
  * Test: test_a_steep_fall_of_the_rate_keeps_the_duals_small.
  */
 static p2p_status
-take_rates(p2pi_optimiser_acold *self, p2p_context *m)
+take_rates(p2pi_optimiser_acold *self, p2p_method_context *m)
 {
     const double kept = 1 - self->gossip * m->setting->gap / 2;
 
     for (size_t i = 0; i < self->layer_count; i++) {
-        const double given = self->optimiser->rates[i];
+        const double given = self->optimiser->learning_rates[i];
         const double rate = fmax(given, kept * p2pi_entry(p2p_view_of(self->recent), i));
         const bool has_trained = given > 0 && !lacks_sizes(self, m) && !lacks_levels(self, m);
 
@@ -107,15 +107,15 @@ take_rates(p2pi_optimiser_acold *self, p2p_context *m)
 
 /* m->g is x_i - y_i. From here on, m->x is y_i, and the sizes use m->g for their levels. */
 static p2p_status
-send_y(void *instance, p2p_context *m)
+send_y(void *instance, p2p_method_context *m)
 {
     p2pi_optimiser_acold *self = instance;
 
     P2P_TRY(take_rates(self, m));
     if (!lacks_sizes(self, m))
         p2p_vec_axpy(m->x, -1, p2p_view_of(m->g));
-    P2P_TRY(p2p_send(m, self->e, p2p_view_of(m->x)));
-    P2P_TRY(p2p_send(m, self->of_rates, p2p_view_of(self->rates)));
+    P2P_TRY(p2p_collective_send(m, self->e, p2p_view_of(m->x)));
+    P2P_TRY(p2p_collective_send(m, self->of_rates, p2p_view_of(self->rates)));
     return has_sizes(self) ? p2pi_gradient_sizes_send(&self->sizes, m) : P2P_OK;
 }
 
@@ -125,7 +125,8 @@ send_y(void *instance, p2p_context *m)
  * test_the_others_go_on_learning_after_a_site_has_finished.
  */
 static void
-use_edge(p2pi_optimiser_acold *self, p2p_context *m, const p2p_edge *edge, const p2p_edge *levels, p2p_view rates)
+use_edge(p2pi_optimiser_acold *self, p2p_method_context *m, const p2p_edge *edge, const p2p_edge *levels,
+         p2p_view rates)
 {
     const p2p_vec d = p2p_duals_edge(m, self->d, edge->node);
     const double gain = self->dual * edge->weight;
@@ -148,7 +149,7 @@ use_edge(p2pi_optimiser_acold *self, p2p_context *m, const p2p_edge *edge, const
 
 /* Update d_ij on each live edge (weight > 0) whose learning rates have arrived, then take the gossip step. */
 static p2p_status
-update_d_and_x(void *instance, p2p_context *m)
+update_d_and_x(void *instance, p2p_method_context *m)
 {
     p2pi_optimiser_acold *self = instance;
     static const p2p_edge no_levels;
@@ -161,7 +162,7 @@ update_d_and_x(void *instance, p2p_context *m)
         P2P_TRY(p2pi_gradient_sizes_receive(&self->sizes, m, &levels));
     if (lacks_sizes(self, m))
         p2pi_gradient_sizes_adopt(&self->sizes, levels, count);
-    for (size_t i = 0; p2p_hear_one(m, self->of_rates, i, &rates); i++)
+    for (size_t i = 0; p2p_collective_message(m, self->of_rates, i, &rates); i++)
         for (size_t j = 0; j < count; j++)
             if (edges[j].node == rates.node && edges[j].weight > 0)
                 use_edge(self, m, &edges[j], levels != NULL ? &levels[j] : &no_levels, rates.v);
@@ -187,7 +188,7 @@ is_fine(const p2pi_compression *c)
  * with which the duals track the optimiser too slowly, hence the warning. *flags receives the flags for e.
  */
 static p2p_status
-choose_gains(p2p_context *m, double *gossip, double *dual, unsigned *flags)
+choose_gains(p2p_method_context *m, double *gossip, double *dual, unsigned *flags)
 {
     const bool has_automatic_dual = p2p_is_auto(*dual);
     const double beta = m->setting->beta;
@@ -195,8 +196,9 @@ choose_gains(p2p_context *m, double *gossip, double *dual, unsigned *flags)
 
     P2P_TRY(p2pi_compressor_class_of(m, &c));
     if (beta > 0 && !is_fine(&c))
-        p2p_warn(m, "method \"acold\": the compressor is too coarse for an optimiser, so the model may be far less "
-                    "accurate: use qinf:bits=4 and more steps per round");
+        p2p_method_warn(
+            m, "method \"acold\": the compressor is too coarse for an optimiser, so the model may be far less "
+               "accurate: use qinf:bits=4 and more steps per round");
     if (beta > 0 && is_fine(&c))
         p2pi_if_auto(gossip, fmin(2 / (m->setting->gap + beta), GOSSIP_MAX / beta));
     P2P_TRY(p2pi_cold_gains(m, gossip, dual, &c));
@@ -209,22 +211,25 @@ choose_gains(p2p_context *m, double *gossip, double *dual, unsigned *flags)
 }
 
 static p2p_status
-open_rates(p2pi_optimiser_acold *self, p2p_context *m)
+open_rates(p2pi_optimiser_acold *self, p2p_method_context *m)
 {
     const p2p_collective_config config = { .name = "rates", .compressor = "identity", .dim = self->layer_count };
 
-    P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, self->layer_count, &self->rates));
-    P2P_TRY(p2p_vector(m, "recent-rates", P2P_OWN, self->layer_count, &self->recent));
-    return p2p_open(m, &self->of_rates, &config);
+    P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, self->layer_count, &self->rates));
+    P2P_TRY(p2p_state_vector(m, "recent-rates", P2P_STATE_LOCAL, self->layer_count, &self->recent));
+    return p2p_collective_open(m, &self->of_rates, &config);
 }
 
 p2p_status
-p2pi_optimiser_acold_new(p2pi_chosen_round *out, p2p_context *m, double *gossip, double *dual)
+p2pi_optimiser_acold_new(p2pi_chosen_round *out, p2p_method_context *m, double *gossip, double *dual)
 {
-    p2p_collective_config e = {
-        .size = sizeof e, .name = "e", .memory = P2P_REFERENCE, .rate = 1, .gain = 1, .start = p2p_view_of(m->x)
-    };
-    p2pi_optimiser_acold *self = p2p_alloc(m, sizeof *self);
+    p2p_collective_config e = { .size = sizeof e,
+                                .name = "e",
+                                .memory = P2P_MEMORY_REFERENCE,
+                                .rate = 1,
+                                .gain = 1,
+                                .start = p2p_view_of(m->x) };
+    p2pi_optimiser_acold *self = p2p_method_alloc(m, sizeof *self);
 
     *out = (p2pi_chosen_round){ &optimiser_round, self };
     if (self == NULL)
@@ -235,10 +240,11 @@ p2pi_optimiser_acold_new(p2pi_chosen_round *out, p2p_context *m, double *gossip,
     p2p_problem_layers(m->problem, &self->layer_count, &self->layers);
     m->separable = P2P_SEPARABLE_BY_ENTRIES;
     /* Fix the step size at 1, since the optimiser's updates already include its learning rate. */
-    P2P_TRY(p2p_auto_step(m, 1, 0));
-    P2P_TRY(p2p_open(m, &self->e, &e));
+    P2P_TRY(p2p_method_auto_step(m, 1, 0));
+    P2P_TRY(p2p_collective_open(m, &self->e, &e));
     P2P_TRY(p2p_duals_new(m, "d", &self->d));
-    P2P_TRY(p2p_number(m, "computed-rounds", P2P_OWN, &self->rounds));
+    P2P_TRY(p2p_state_scalar(m, "computed-rounds", P2P_STATE_LOCAL, &self->rounds));
     P2P_TRY(open_rates(self, m));
-    return has_sizes(self) ? p2pi_gradient_sizes_borrow(&self->sizes, m, self->optimiser->squares, m->g) : P2P_OK;
+    return has_sizes(self) ? p2pi_gradient_sizes_borrow(&self->sizes, m, self->optimiser->second_moments, m->g)
+                           : P2P_OK;
 }

@@ -1,5 +1,5 @@
 /*
- * The round of acold for an application whose own optimiser (p2popt/own_optimiser.h), such as Adam, supplies the
+ * The round of acold for an application whose own optimiser (p2popt/loop.h), such as Adam, supplies the
  * momentum and the step sizes. All operations are element-wise:
  *
  *     y_i = x_i after some steps of the optimiser, each with the gradient g_i + d_i
@@ -23,6 +23,6 @@
 #include "core/method/gossip/gossiping.h"
 
 /** Requires a problem with an optimiser. Resolves *gossip and *dual if they are auto. */
-p2p_status p2pi_optimiser_acold_new(p2pi_chosen_round *out, p2p_context *m, double *gossip, double *dual);
+p2p_status p2pi_optimiser_acold_new(p2pi_chosen_round *out, p2p_method_context *m, double *gossip, double *dual);
 
 #endif

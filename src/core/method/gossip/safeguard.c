@@ -30,13 +30,13 @@ static const double UNDAMPED = 0.9;
 enum { ROUNDING = 64 };
 
 p2p_status
-p2pi_safeguard_start(p2pi_safeguard *self, p2p_context *m)
+p2pi_safeguard_start(p2pi_safeguard *self, p2p_method_context *m)
 {
-    P2P_TRY(p2p_number(m, "friction", P2P_OWN, &self->damping));
-    P2P_TRY(p2p_number(m, "watched", P2P_OWN, &self->rounds));
-    P2P_TRY(p2p_number(m, "force-limit", P2P_OWN, &self->limit));
-    P2P_TRY(p2p_number(m, "reversals", P2P_OWN, &self->reversals));
-    return p2p_number(m, "force-before", P2P_OWN, &self->before);
+    P2P_TRY(p2p_state_scalar(m, "friction", P2P_STATE_LOCAL, &self->damping));
+    P2P_TRY(p2p_state_scalar(m, "watched", P2P_STATE_LOCAL, &self->rounds));
+    P2P_TRY(p2p_state_scalar(m, "force-limit", P2P_STATE_LOCAL, &self->limit));
+    P2P_TRY(p2p_state_scalar(m, "reversals", P2P_STATE_LOCAL, &self->reversals));
+    return p2p_state_scalar(m, "force-before", P2P_STATE_LOCAL, &self->before);
 }
 
 /*
@@ -46,7 +46,7 @@ p2pi_safeguard_start(p2pi_safeguard *self, p2p_context *m)
  * an_unstable_run_converges_with_the_safeguard, small_forces_keep_the_momentum.
  */
 static bool
-grows(p2pi_safeguard *self, const p2p_context *m, double force, p2p_view dual)
+grows(p2pi_safeguard *self, const p2p_method_context *m, double force, p2p_view dual)
 {
     const bool has_joined = self->rounds < m->round;
 
@@ -97,7 +97,7 @@ is_rounding_error(p2p_view x, double distance)
 
 /* Doubles the damping, up to 1, if the iterates grow or oscillate by more than rounding error. */
 void
-p2pi_safeguard_watch(p2pi_safeguard *self, p2p_context *m, p2p_view move, p2p_view push, p2p_view dual,
+p2pi_safeguard_watch(p2pi_safeguard *self, p2p_method_context *m, p2p_view move, p2p_view push, p2p_view dual,
                      double damping)
 {
     const double distance = p2p_vec_distance(move, push), force = distance / m->step;
@@ -107,9 +107,10 @@ p2pi_safeguard_watch(p2pi_safeguard *self, p2p_context *m, p2p_view move, p2p_vi
         is_rounding_error(p2p_view_of(m->x), distance))
         return;
     if (self->damping == 0)
-        p2p_warn(m,
-                 "method \"%s\": the iterates %s in round %u, so this node is reducing its momentum; a smaller value "
-                 "of %s may converge faster",
-                 m->setting->method, grown ? "grow" : "oscillate", (unsigned)m->round, grown ? "gossip" : "step");
+        p2p_method_warn(
+            m,
+            "method \"%s\": the iterates %s in round %u, so this node is reducing its momentum; a smaller value "
+            "of %s may converge faster",
+            m->setting->method, grown ? "grow" : "oscillate", (unsigned)m->round, grown ? "gossip" : "step");
     self->damping = fmin(1, 2 * damping);
 }

@@ -11,7 +11,7 @@
 #ifndef P2PI_SAFEGUARD_H
 #define P2PI_SAFEGUARD_H
 
-#include <p2popt/method.h>
+#include <p2popt/unstable/method.h>
 
 /** All members are checkpointed. */
 typedef struct {
@@ -22,9 +22,9 @@ typedef struct {
     double before;    /* force before these reversals */
 } p2pi_safeguard;
 
-p2p_status p2pi_safeguard_start(p2pi_safeguard *self, p2p_context *m);
+p2p_status p2pi_safeguard_start(p2pi_safeguard *self, p2p_method_context *m);
 /** Call once per round. `dual` is the sum over the edges, and `damping` the value that the round used. */
-void p2pi_safeguard_watch(p2pi_safeguard *self, p2p_context *m, p2p_view move, p2p_view push, p2p_view dual,
+void p2pi_safeguard_watch(p2pi_safeguard *self, p2p_method_context *m, p2p_view move, p2p_view push, p2p_view dual,
                           double damping);
 
 #endif

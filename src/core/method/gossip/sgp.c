@@ -19,37 +19,37 @@ typedef struct {
 } sgp;
 
 static p2p_status
-sgp_send(void *instance, p2p_context *m)
+sgp_send(void *instance, p2p_method_context *m)
 {
     sgp *self = instance;
 
     p2p_vec_axpy(self->v, -m->step, p2p_view_of(m->g));
-    P2P_TRY(p2p_send(m, self->mix_v, p2p_view_of(self->v)));
-    return p2p_send(m, self->mix_w, (p2p_view){ &self->w, 1, P2P_F64 });
+    P2P_TRY(p2p_collective_send(m, self->mix_v, p2p_view_of(self->v)));
+    return p2p_collective_send(m, self->mix_w, (p2p_view){ &self->w, 1, P2P_F64 });
 }
 
 static p2p_status
-sgp_receive(void *instance, p2p_context *m)
+sgp_receive(void *instance, p2p_method_context *m)
 {
     sgp *self = instance;
 
-    P2P_TRY(p2p_receive(m, self->mix_v, self->v));
-    P2P_TRY(p2p_receive(m, self->mix_w, (p2p_vec){ &self->w, 1, P2P_F64 }));
+    P2P_TRY(p2p_collective_receive(m, self->mix_v, self->v));
+    P2P_TRY(p2p_collective_receive(m, self->mix_w, (p2p_vec){ &self->w, 1, P2P_F64 }));
     p2p_vec_combine(m->x, 1 / self->w, p2p_view_of(self->v), 0, p2p_view_of(self->v));
     return P2P_OK;
 }
 
 static p2p_status
-sgp_start(void *instance, p2p_context *m)
+sgp_start(void *instance, p2p_method_context *m)
 {
     sgp *self = instance;
 
-    P2P_TRY(p2p_auto_step(m, 1, 2));
-    P2P_TRY(p2pi_open_plain(m, &self->mix_v, P2P_GOSSIP, 0));
-    P2P_TRY(p2pi_open_plain(m, &self->mix_w, P2P_GOSSIP, P2P_NUMBER));
-    P2P_TRY(p2pi_copy_of_x(m, "v", P2P_OWN, &self->v));
+    P2P_TRY(p2p_method_auto_step(m, 1, 2));
+    P2P_TRY(p2pi_open_plain(m, &self->mix_v, P2P_ROUTE_GOSSIP, 0));
+    P2P_TRY(p2pi_open_plain(m, &self->mix_w, P2P_ROUTE_GOSSIP, P2P_COLLECTIVE_NUMBER));
+    P2P_TRY(p2pi_copy_of_x(m, "v", P2P_STATE_LOCAL, &self->v));
     self->w = 1;
-    return p2p_number(m, "w", P2P_OWN, &self->w);
+    return p2p_state_scalar(m, "w", P2P_STATE_LOCAL, &self->w);
 }
 
 static const p2p_stage stages[] = { { p2pi_at_x, sgp_send, NULL, sgp_receive } };

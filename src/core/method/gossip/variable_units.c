@@ -39,7 +39,7 @@ find_units(p2p_view levels, double *units)
 
 /* A node that joins does not know the initial point, so it measures the noise if its neighbours do. */
 bool
-p2pi_variable_units_begin(p2pi_variable_units *self, const p2p_context *m)
+p2pi_variable_units_begin(p2pi_variable_units *self, const p2p_method_context *m)
 {
     if (m->round == 0 && p2p_vec_norminf(p2p_view_of(m->x)) == 0)
         self->gradients = 1;
@@ -54,7 +54,7 @@ p2pi_variable_units_begin(p2pi_variable_units *self, const p2p_context *m)
 
 /* During the trial, NaN marks an entry that has had the same gradient twice in a row. */
 void
-p2pi_variable_units_take(p2pi_variable_units *self, const p2p_context *m, bool is_first, double *steps)
+p2pi_variable_units_take(p2pi_variable_units *self, const p2p_method_context *m, bool is_first, double *steps)
 {
     const bool is_trial = m->round <= self->last_trial;
 
@@ -92,7 +92,7 @@ conclude_trial(p2pi_variable_units *self, uint32_t round)
 }
 
 bool
-p2pi_variable_units_renew(p2pi_variable_units *self, const p2p_context *m)
+p2pi_variable_units_renew(p2pi_variable_units *self, const p2p_method_context *m)
 {
     const size_t bytes = self->levels.dim * sizeof *self->units;
 
@@ -148,10 +148,10 @@ p2pi_variable_units_adopt(p2pi_variable_units *self, const p2p_edge *levels)
 }
 
 static p2p_status
-allocate_end(p2pi_decoded_end *end, p2p_context *m)
+allocate_end(p2pi_decoded_end *end, p2p_method_context *m)
 {
-    end->units = p2p_alloc(m, m->x.dim * sizeof *end->units);
-    return end->units != NULL ? p2p_vector(m, NULL, P2P_SCRATCH, 0, &end->message) : P2P_ENOMEM;
+    end->units = p2p_method_alloc(m, m->x.dim * sizeof *end->units);
+    return end->units != NULL ? p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 0, &end->message) : P2P_ENOMEM;
 }
 
 /*
@@ -159,27 +159,27 @@ allocate_end(p2pi_decoded_end *end, p2p_context *m)
  * gradients usually belong to rare features or to a neural network.
  */
 p2p_status
-p2pi_variable_units_start(p2pi_variable_units *self, p2p_context *m)
+p2pi_variable_units_start(p2pi_variable_units *self, p2p_method_context *m)
 {
     const p2p_collective_config config = { .name = "unit-levels",
                                            .compressor = "round:limit=400,code=range",
-                                           .memory = P2P_REFERENCE,
+                                           .memory = P2P_MEMORY_REFERENCE,
                                            .rate = 1,
                                            .gain = 1 };
     const size_t bytes = m->x.dim * sizeof(double);
 
-    if (p2pi_problem_is_built_in(m->problem) || (m->problem->flags & P2P_PROBLEM_NETWORK) ||
+    if (p2pi_problem_is_built_in(m->problem) || (m->problem->flags & P2P_PROBLEM_NEURAL_NETWORK) ||
         m->problem->dim > P2PI_SMALL_DIM_MAX || !p2p_prox_is_separable(m))
         return P2P_OK;
-    self->noise = p2p_alloc_state(m, "noise", bytes);
-    self->last = p2p_alloc_state(m, "last-gradient", bytes);
-    self->units = p2p_alloc(m, bytes);
+    self->noise = p2p_state_bytes(m, "noise", bytes);
+    self->last = p2p_state_bytes(m, "last-gradient", bytes);
+    self->units = p2p_method_alloc(m, bytes);
     if (self->noise == NULL || self->last == NULL || self->units == NULL)
         return P2P_ENOMEM;
     P2P_TRY(allocate_end(&self->own, m));
     P2P_TRY(allocate_end(&self->other, m));
-    P2P_TRY(p2p_vector(m, P2PI_NOISE_LEVELS, P2P_OWN, 0, &self->levels));
-    P2P_TRY(p2p_number(m, "noise-gradients", P2P_OWN, &self->gradients));
-    P2P_TRY(p2p_number(m, "last-trial", P2P_OWN, &self->last_trial));
-    return p2p_open(m, &self->collective, &config);
+    P2P_TRY(p2p_state_vector(m, P2PI_NOISE_LEVELS, P2P_STATE_LOCAL, 0, &self->levels));
+    P2P_TRY(p2p_state_scalar(m, "noise-gradients", P2P_STATE_LOCAL, &self->gradients));
+    P2P_TRY(p2p_state_scalar(m, "last-trial", P2P_STATE_LOCAL, &self->last_trial));
+    return p2p_collective_open(m, &self->collective, &config);
 }

@@ -37,13 +37,13 @@ typedef struct {
     p2pi_decoded_end own, other; /* of the edge that was last decoded */
 } p2pi_variable_units;
 
-p2p_status p2pi_variable_units_start(p2pi_variable_units *self, p2p_context *m);
+p2p_status p2pi_variable_units_start(p2pi_variable_units *self, p2p_method_context *m);
 /** Call at the beginning of a round. Returns false if the node must first measure or send its units. */
-bool p2pi_variable_units_begin(p2pi_variable_units *self, const p2p_context *m);
+bool p2pi_variable_units_begin(p2pi_variable_units *self, const p2p_method_context *m);
 /** Measure m->g, and multiply the step sizes by the units. is_first: any earlier gradients were outliers. */
-void p2pi_variable_units_take(p2pi_variable_units *self, const p2p_context *m, bool is_first, double *steps);
+void p2pi_variable_units_take(p2pi_variable_units *self, const p2p_method_context *m, bool is_first, double *steps);
 /** Compute new levels and units. Returns true if the units have changed, or if round 0 calls for a second trial. */
-bool p2pi_variable_units_renew(p2pi_variable_units *self, const p2p_context *m);
+bool p2pi_variable_units_renew(p2pi_variable_units *self, const p2p_method_context *m);
 /** Returns a message in the units, so that a compressor treats all entries equally. */
 p2p_view p2pi_variable_units_encode(p2pi_variable_units *self, p2p_view message);
 /** Returns a copy of the edge in the units of x, and fills `own` and `other`. `levels` is its edge of `collective`. */

@@ -6,6 +6,7 @@
 #include "core/method/method_steps.h"
 
 #include <math.h>
+#include <p2popt/unstable/method_details.h>
 
 static void
 raise_to_diagonal(p2p_vec v, const double *matrix)
@@ -19,29 +20,29 @@ raise_to_diagonal(p2p_vec v, const double *matrix)
  * Evaluating the Hessian here also lets the problem allocate its memory before the first round.
  */
 p2p_status
-p2pi_common_scale_start(p2pi_common_scale *self, p2p_context *m, double *matrix)
+p2pi_common_scale_start(p2pi_common_scale *self, p2p_method_context *m, double *matrix)
 {
     p2p_status st;
 
-    if ((self->unit = p2p_alloc(m, m->setting->dim * sizeof *self->unit)) == NULL)
+    if ((self->unit = p2p_method_alloc(m, m->setting->dim * sizeof *self->unit)) == NULL)
         return P2P_ENOMEM;
-    P2P_TRY(p2p_vector(m, "curvature", P2P_OWN, 0, &self->curvature));
+    P2P_TRY(p2p_state_vector(m, "curvature", P2P_STATE_LOCAL, 0, &self->curvature));
     P2P_TRY(p2p_problem_hessian(m->problem, p2p_view_of(m->x), matrix));
     raise_to_diagonal(self->curvature, matrix);
     st = p2p_problem_smoothness_matrix(m->problem, matrix);
     if (st == P2P_OK)
         raise_to_diagonal(self->curvature, matrix);
     if (st == P2P_OK || st == P2P_ENOTSUP)
-        return p2pi_open_plain(m, &self->gossip, P2P_GOSSIP, 0);
+        return p2pi_open_plain(m, &self->gossip, P2P_ROUTE_GOSSIP, 0);
     return st;
 }
 
 void
-p2pi_common_scale_receive(p2pi_common_scale *self, p2p_context *m)
+p2pi_common_scale_receive(p2pi_common_scale *self, p2p_method_context *m)
 {
     p2p_heard other;
 
-    for (size_t i = 0; p2p_hear_one(m, self->gossip, i, &other); i++)
+    for (size_t i = 0; p2p_collective_message(m, self->gossip, i, &other); i++)
         p2p_map(P2P_MAP_MAX, self->curvature, (p2p_operands){ .a = 1, .x = other.v });
 }
 
@@ -56,7 +57,7 @@ p2pi_common_scale_update(p2pi_common_scale *self)
 }
 
 p2p_status
-p2pi_common_scale_hessian(const p2pi_common_scale *self, p2p_context *m, double *matrix, p2p_vec packed)
+p2pi_common_scale_hessian(const p2pi_common_scale *self, p2p_method_context *m, double *matrix, p2p_vec packed)
 {
     const p2p_status st = p2p_problem_hessian(m->problem, p2p_view_of(m->x), matrix);
     const size_t d = m->setting->dim;

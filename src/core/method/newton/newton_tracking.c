@@ -47,11 +47,11 @@ typedef struct {
 /* ---- a round */
 
 static p2p_view
-point(void *instance, p2p_context *m)
+point(void *instance, p2p_method_context *m)
 {
     const newton_tracking *self = instance;
 
-    return m->pass == self->t_from ? p2pi_at_x(instance, m) : p2p_nothing;
+    return m->pass == self->t_from ? p2pi_at_x(instance, m) : P2P_NO_VECTOR;
 }
 
 /*
@@ -69,7 +69,7 @@ needs_hessian(const newton_tracking *self, uint32_t round)
 }
 
 static p2p_status
-send_trackers(newton_tracking *self, p2p_context *m)
+send_trackers(newton_tracking *self, p2p_method_context *m)
 {
     if (m->pass == self->t_from) {
         p2pi_common_scale_update(&self->scale);
@@ -78,33 +78,33 @@ send_trackers(newton_tracking *self, p2p_context *m)
         p2pi_flows_settle(m, self->H.flows, self->X, self->H.mean);
         p2pi_flows_settle(m, self->t.flows, m->g, self->t.mean);
     }
-    P2P_TRY(p2p_send(m, self->t.mixing.mix, p2p_view_of(self->t.mean)));
-    return p2p_send(m, self->H.mixing.mix, p2p_view_of(self->H.mean));
+    P2P_TRY(p2p_collective_send(m, self->t.mixing.mix, p2p_view_of(self->t.mean)));
+    return p2p_collective_send(m, self->H.mixing.mix, p2p_view_of(self->H.mean));
 }
 
 /* The nodes agree on the scale at the beginning of round 0. Later rounds repeat it once, for nodes that join. */
 static bool
-sends_scale(const newton_tracking *self, const p2p_context *m)
+sends_scale(const newton_tracking *self, const p2p_method_context *m)
 {
     return m->round == 0 ? m->pass < self->t_from : m->pass == self->t_from;
 }
 
 static p2p_status
-send_hop(void *instance, p2p_context *m)
+send_hop(void *instance, p2p_method_context *m)
 {
     newton_tracking *self = instance;
 
     if (sends_scale(self, m))
-        P2P_TRY(p2p_send(m, self->scale.gossip, p2p_view_of(self->scale.curvature)));
+        P2P_TRY(p2p_collective_send(m, self->scale.gossip, p2p_view_of(self->scale.curvature)));
     if (m->pass >= self->x_from)
-        P2P_TRY(p2p_send(m, self->x.mix, p2p_view_of(m->x)));
+        P2P_TRY(p2p_collective_send(m, self->x.mix, p2p_view_of(m->x)));
     if (m->pass >= self->t_from && m->pass < self->t_end)
         return send_trackers(self, m);
     return P2P_OK;
 }
 
 static p2p_status
-track(tracker *self, p2p_context *m, size_t hop)
+track(tracker *self, p2p_method_context *m, size_t hop)
 {
     const p2p_status st = p2pi_chebyshev_receive(&self->mixing, m, hop, self->mean);
 
@@ -114,7 +114,7 @@ track(tracker *self, p2p_context *m, size_t hop)
 
 /* x <- x - step S (H + shift I)^-1 S t, where H is the tracked Hessian under the common diagonal scaling S. */
 static p2p_status
-newton_step(newton_tracking *self, p2p_context *m)
+newton_step(newton_tracking *self, p2p_method_context *m)
 {
     const p2p_vec v = self->t.mean;
 
@@ -126,7 +126,7 @@ newton_step(newton_tracking *self, p2p_context *m)
 }
 
 static p2p_status
-receive_hop(void *instance, p2p_context *m)
+receive_hop(void *instance, p2p_method_context *m)
 {
     newton_tracking *self = instance;
 
@@ -149,7 +149,7 @@ receive_hop(void *instance, p2p_context *m)
  * no hop of its own, and travels with t.
  */
 static void
-choose_mixing(newton_tracking *self, p2p_context *m, double error)
+choose_mixing(newton_tracking *self, p2p_method_context *m, double error)
 {
     const bool same_update = self->x.rho < EXACT_RATE && p2p_is_auto(self->gossip) && error < FINE_ERROR;
 
@@ -166,18 +166,19 @@ choose_mixing(newton_tracking *self, p2p_context *m, double error)
     self->t_from = m->setting->diameter < HOPS_MAX ? m->setting->diameter : HOPS_MAX;
     self->t_end = self->t_from + (size_t)self->hops;
     self->x_from = same_update ? self->t_from : self->t_end;
-    p2p_repeat(m, self->x_from + (size_t)self->hops);
+    p2p_method_set_passes(m, self->x_from + (size_t)self->hops);
 }
 
 /* ---- start */
 
 static p2p_status
-tracker_start(tracker *self, p2p_context *m, const p2p_collective_config *config, const char *flows, const char *d)
+tracker_start(tracker *self, p2p_method_context *m, const p2p_collective_config *config, const char *flows,
+              const char *d)
 {
-    P2P_TRY(p2p_open(m, &self->mixing.mix, config));
+    P2P_TRY(p2p_collective_open(m, &self->mixing.mix, config));
     P2P_TRY(p2pi_chebyshev_start(&self->mixing, m, d));
     P2P_TRY(p2p_duals_for(m, self->mixing.mix, flows, &self->flows));
-    return p2p_vector(m, NULL, P2P_SCRATCH, config->dim, &self->mean);
+    return p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, config->dim, &self->mean);
 }
 
 /*
@@ -185,17 +186,19 @@ tracker_start(tracker *self, p2p_context *m, const p2p_collective_config *config
  * noise makes H indefinite unless the gossip is slow, so its contraction is squared.
  */
 static p2p_status
-start_hessians(newton_tracking *self, p2p_context *m, double *error)
+start_hessians(newton_tracking *self, p2p_method_context *m, double *error)
 {
     const size_t packed = m->setting->dim * (m->setting->dim + 1) / 2;
-    p2p_collective_config config = { .name = "H", .memory = P2P_REFERENCE, .rate = 1, .gain = 1, .dim = packed };
+    p2p_collective_config config = {
+        .name = "H", .memory = P2P_MEMORY_REFERENCE, .rate = 1, .gain = 1, .dim = packed
+    };
     const p2p_compressor_constants *c;
 
-    P2P_TRY(p2p_constants(m, NULL, packed, &c, error));
-    if (!(c->traits & (P2P_LOSSLESS | P2P_UNBIASED | P2P_CONTRACTIVE)))
+    P2P_TRY(p2p_method_compressor_constants(m, NULL, packed, &c, error));
+    if (!(c->traits & (P2P_COMPRESSOR_LOSSLESS | P2P_COMPRESSOR_UNBIASED | P2P_COMPRESSOR_CONTRACTIVE)))
         return p2p_fail(P2P_ENOTSUP, "method \"%s\": compressor \"%s\" is neither unbiased nor contractive",
                         m->setting->method, m->setting->compressor);
-    if ((c->traits & P2P_UNBIASED) && *error > 0.25) {
+    if ((c->traits & P2P_COMPRESSOR_UNBIASED) && *error > 0.25) {
         config.rate = config.gain = 1 / (1 + *error);
         *error = 1 - config.rate * config.rate;
     }
@@ -203,7 +206,7 @@ start_hessians(newton_tracking *self, p2p_context *m, double *error)
 }
 
 static p2p_status
-start(void *instance, p2p_context *m)
+start(void *instance, p2p_method_context *m)
 {
     const p2p_collective_config plain = { .compressor = "identity" };
     newton_tracking *self = instance;
@@ -211,13 +214,13 @@ start(void *instance, p2p_context *m)
 
     P2P_TRY(p2pi_check_matrix_size(m, DIM_MAX));
     P2P_TRY(p2pi_need_all_samples(m));
-    P2P_TRY(p2p_auto_step(m, 1, 0));
+    P2P_TRY(p2p_method_auto_step(m, 1, 0));
     P2P_TRY(p2pi_trust_region_start(&self->region, m));
-    P2P_TRY(p2p_open(m, &self->x.mix, &plain));
+    P2P_TRY(p2p_collective_open(m, &self->x.mix, &plain));
     P2P_TRY(p2pi_chebyshev_start(&self->x, m, "d"));
     P2P_TRY(tracker_start(&self->t, m, &plain, "t-flows", "t-d"));
     P2P_TRY(start_hessians(self, m, &error));
-    P2P_TRY(p2p_vector(m, "X", P2P_OWN, self->H.mean.dim, &self->X));
+    P2P_TRY(p2p_state_vector(m, "X", P2P_STATE_LOCAL, self->H.mean.dim, &self->X));
     P2P_TRY(p2pi_common_scale_start(&self->scale, m, self->region.matrix));
     choose_mixing(self, m, error);
     return p2p_is_auto(self->gossip) ? P2P_OK : p2pi_check_gossip(m, self->gossip);
@@ -238,5 +241,5 @@ static const p2p_option options[] = {
 
 P2PI_METHOD(newton_tracking, newton_tracking, t, "newton-tracking",
             "Newton's method on any graph, with compressed Hessians: exact in few rounds, for small convex models",
-            "arXiv:2210.00184", options, .traits = P2P_METHOD_EXACT | P2P_METHOD_SKETCHES, .start = start,
+            "arXiv:2210.00184", options, .traits = P2P_METHOD_EXACT | P2P_METHOD_SECOND_ORDER, .start = start,
             P2PI_STAGES(stages));

@@ -7,6 +7,7 @@
 #include "core/method/matrices.h"
 
 #include <math.h>
+#include <p2popt/unstable/method_details.h>
 #include <string.h>
 
 /* The first radius, as a multiple of |g|. */
@@ -23,17 +24,17 @@ static const double SHIFT_DECAY = 16, SHIFT_MIN = 1e-12;
 enum { LATE_ROUND = 100 };
 
 p2p_status
-p2pi_trust_region_start(p2pi_trust_region *self, p2p_context *m)
+p2pi_trust_region_start(p2pi_trust_region *self, p2p_method_context *m)
 {
     const size_t d = m->setting->dim;
 
-    if ((self->matrix = p2p_alloc(m, (2 * d * d + d) * sizeof *self->matrix)) == NULL)
+    if ((self->matrix = p2p_method_alloc(m, (2 * d * d + d) * sizeof *self->matrix)) == NULL)
         return P2P_ENOMEM;
     self->factor = self->matrix + d * d;
     self->direction = self->factor + d * d;
-    P2P_TRY(p2p_vector(m, "direction", P2P_OWN, 0, &self->last));
-    P2P_TRY(p2p_number(m, "slope", P2P_OWN, &self->slope));
-    return p2p_number(m, "shift", P2P_OWN, &self->shift);
+    P2P_TRY(p2p_state_vector(m, "direction", P2P_STATE_LOCAL, 0, &self->last));
+    P2P_TRY(p2p_state_scalar(m, "slope", P2P_STATE_LOCAL, &self->slope));
+    return p2p_state_scalar(m, "shift", P2P_STATE_LOCAL, &self->shift);
 }
 
 /*

@@ -9,7 +9,7 @@
 #ifndef P2PI_TRUST_REGION_H
 #define P2PI_TRUST_REGION_H
 
-#include <p2popt/method.h>
+#include <p2popt/unstable/method.h>
 
 typedef struct {
     p2p_vec last;            /* the previous direction */
@@ -19,7 +19,7 @@ typedef struct {
     double *direction;
 } p2pi_trust_region;
 
-p2p_status p2pi_trust_region_start(p2pi_trust_region *self, p2p_context *m);
+p2p_status p2pi_trust_region_start(p2pi_trust_region *self, p2p_method_context *m);
 /**
  * Replace the gradient g by the direction. H is packed by p2p_symmetric_pack, in units in which its diagonal is at
  * most about 1. P2P_EDIVERGED: H or g is not finite.

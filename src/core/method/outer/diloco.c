@@ -20,7 +20,7 @@ typedef struct {
 } diloco;
 
 static p2p_view
-inner_point(void *instance, p2p_context *m)
+inner_point(void *instance, p2p_method_context *m)
 {
     const diloco *self = instance;
 
@@ -28,19 +28,19 @@ inner_point(void *instance, p2p_context *m)
 }
 
 static p2p_status
-inner_step(void *instance, p2p_context *m)
+inner_step(void *instance, p2p_method_context *m)
 {
     diloco *self = instance;
 
     if (m->pass == 0 && self->error_decay > 0)
-        p2p_rescale(m, self->base.up, self->error_decay);
+        p2p_collective_scale_error(m, self->base.up, self->error_decay);
     self->levels.tau = self->base.gradients;
     p2pi_two_levels_step(&self->levels, m, self->base.paced.shortening * m->step);
     return P2P_OK;
 }
 
 static p2p_status
-outer_step(void *instance, p2p_context *m)
+outer_step(void *instance, p2p_method_context *m)
 {
     diloco *self = instance;
 
@@ -50,17 +50,17 @@ outer_step(void *instance, p2p_context *m)
 
 /* With the `round-duration` setting, any round may have several passes. */
 static p2p_status
-start_paced(diloco *self, p2p_context *m, int64_t given_tau, bool needs_limit)
+start_paced(diloco *self, p2p_method_context *m, int64_t given_tau, bool needs_limit)
 {
     if (self->levels.y.data == NULL)
-        P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->levels.y));
+        P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 0, &self->levels.y));
     if (!needs_limit || !p2pi_optimiser_heeds_curvature(&self->levels.inner.p))
         self->options.tau = given_tau;
     return p2pi_paced_limit(&self->base.paced, m, self->options.tau);
 }
 
 static p2p_status
-start_levels(void *instance, p2p_context *m)
+start_levels(void *instance, p2p_method_context *m)
 {
     diloco *self = instance;
     const int64_t given_tau = self->options.tau;
@@ -96,7 +96,8 @@ static const p2p_option sparse_options[] = { P2PI_LEVELS_OPTIONS(diloco, "sgd", 
                                              P2PI_END };
 
 P2PI_ROW(diloco, diloco, "diloco", "DiLoCo: many local steps of any optimiser, then one global step with momentum",
-         "arXiv:2311.08105", diloco_options, 0, "auto", .source = &source, P2PI_AVERAGE(P2P_ERROR_IF_BIASED),
-         .paces = true);
+         "arXiv:2311.08105", diloco_options, 0, "auto", .source = &source,
+         P2PI_AVERAGE(P2P_MEMORY_ERROR_FEEDBACK_IF_BIASED), .paces = true);
 P2PI_ROW(sparseloco, diloco, "sparseloco", "SparseLoCo: diloco with sparse messages and a decaying compression error",
-         "arXiv:2508.15706", sparse_options, 0, "auto", .source = &source, P2PI_AVERAGE(P2P_ERROR), .paces = true);
+         "arXiv:2508.15706", sparse_options, 0, "auto", .source = &source, P2PI_AVERAGE(P2P_MEMORY_ERROR_FEEDBACK),
+         .paces = true);

@@ -13,13 +13,13 @@ static const double COARSE_ERROR = 0.1;
 /* ---- a round */
 
 void
-p2pi_two_levels_draw(const p2pi_two_levels *self, p2p_context *m)
+p2pi_two_levels_draw(const p2pi_two_levels *self, p2p_method_context *m)
 {
     m->draw = (uint32_t)(m->round * self->tau + m->pass);
 }
 
 p2p_view
-p2pi_two_levels_point(const p2pi_two_levels *self, p2p_context *m)
+p2pi_two_levels_point(const p2pi_two_levels *self, p2p_method_context *m)
 {
     p2pi_two_levels_draw(self, m);
     return p2p_view_of(m->pass == 0 ? m->x : self->y);
@@ -27,7 +27,7 @@ p2pi_two_levels_point(const p2pi_two_levels *self, p2p_context *m)
 
 /* Takes one inner step, and leaves x - y in m->g after the last. A single SGD step needs no vector y. */
 void
-p2pi_two_levels_step(p2pi_two_levels *self, p2p_context *m, double step)
+p2pi_two_levels_step(p2pi_two_levels *self, p2p_method_context *m, double step)
 {
     if (self->y.data == NULL) {
         p2p_vec_scale(m->g, step);
@@ -45,9 +45,9 @@ p2pi_two_levels_step(p2pi_two_levels *self, p2p_context *m, double step)
 static void
 choose_defaults(p2pi_two_levels_options *options, unsigned problem)
 {
-    const bool network = (problem & P2P_PROBLEM_NETWORK) != 0;
+    const bool network = (problem & P2P_PROBLEM_NEURAL_NETWORK) != 0;
 
-    if (options->tau == P2P_AUTO_INT && (problem & P2P_PROBLEM_UPDATES))
+    if (options->tau == P2P_AUTO_INT && (problem & P2P_PROBLEM_PSEUDO_GRADIENT))
         options->tau = 1;
     else if (options->tau == P2P_AUTO_INT)
         options->tau = network ? 30 : 4;
@@ -60,29 +60,30 @@ choose_defaults(p2pi_two_levels_options *options, unsigned problem)
  * update of a round, with all inner steps and the outer momentum, must then be short.
  */
 static double
-step_share(const p2pi_two_levels *self, p2p_context *m, const char *compressor)
+step_share(const p2pi_two_levels *self, p2p_method_context *m, const char *compressor)
 {
     const double undamped = self->outer.m.data != NULL ? 1 - self->outer.p.beta : 1;
     const p2p_compressor_constants *c;
     double error, kept;
 
-    if (!(m->setting->smoothness > 0) || p2p_constants(m, compressor, 0, &c, &error) != P2P_OK ||
+    if (!(m->setting->smoothness > 0) || p2p_method_compressor_constants(m, compressor, 0, &c, &error) != P2P_OK ||
         error < COARSE_ERROR)
         return 1;
-    kept = c->traits & P2P_UNBIASED ? 1 / (1 + error) : pow(fmax(1 - error, 0.05), 2);
+    kept = c->traits & P2P_COMPRESSOR_UNBIASED ? 1 / (1 + error) : pow(fmax(1 - error, 0.05), 2);
     return kept * undamped / (double)self->tau;
 }
 
 /* ---- start */
 
 p2p_status
-p2pi_two_levels_start(p2pi_two_levels *self, p2p_context *m, p2pi_two_levels_options *options, const char *compressor)
+p2pi_two_levels_start(p2pi_two_levels *self, p2p_method_context *m, p2pi_two_levels_options *options,
+                      const char *compressor)
 {
     p2pi_optimiser_param inner, outer;
 
     choose_defaults(options, p2p_problem_flags(m->problem));
     self->tau = (size_t)options->tau;
-    p2p_repeat(m, self->tau);
+    p2p_method_set_passes(m, self->tau);
     P2P_TRY(p2pi_optimiser_parse("inner", options->inner, &inner, NULL));
     P2P_TRY(p2pi_optimiser_parse("outer", options->outer, &outer, NULL));
     P2P_TRY(p2pi_optimiser_start_own(&self->inner, m, &inner));
@@ -90,5 +91,5 @@ p2pi_two_levels_start(p2pi_two_levels *self, p2p_context *m, p2pi_two_levels_opt
     P2P_TRY(p2pi_optimiser_auto_step(&inner, m, step_share(self, m, compressor)));
     if (self->tau == 1 && strcmp(options->inner.s, "sgd") == 0)
         return P2P_OK;
-    return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->y);
+    return p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 0, &self->y);
 }

@@ -4,7 +4,7 @@
  * The inner optimiser takes tau steps in each round on a local model y. Its state is never sent. The outer optimiser
  * updates x, and treats x - y as its gradient.
  *
- * The application may take the inner steps itself (P2P_PROBLEM_UPDATES). Its gradient is then already x - y, so the
+ * The application may take the inner steps itself (P2P_PROBLEM_PSEUDO_GRADIENT). Its gradient is then already x - y, so the
  * defaults become one step of sgd with step size 1.
  */
 #ifndef P2PI_TWO_LEVELS_H
@@ -29,19 +29,19 @@ typedef struct {
  *
  * @param compressor of x - y; NULL: that of the swarm.
  */
-p2p_status p2pi_two_levels_start(p2pi_two_levels *self, p2p_context *m, p2pi_two_levels_options *options,
+p2p_status p2pi_two_levels_start(p2pi_two_levels *self, p2p_method_context *m, p2pi_two_levels_options *options,
                                  const char *compressor);
 /** Choose the minibatch of the inner step of this pass. */
-void p2pi_two_levels_draw(const p2pi_two_levels *self, p2p_context *m);
+void p2pi_two_levels_draw(const p2pi_two_levels *self, p2p_method_context *m);
 
 /* ---- for methods in which each round begins with y = x */
 
-p2p_view p2pi_two_levels_point(const p2pi_two_levels *self, p2p_context *m);
+p2p_view p2pi_two_levels_point(const p2pi_two_levels *self, p2p_method_context *m);
 /** Take the inner step of this pass, with this step size. The last pass sets m->g = x - y. */
-void p2pi_two_levels_step(p2pi_two_levels *self, p2p_context *m, double step);
+void p2pi_two_levels_step(p2pi_two_levels *self, p2p_method_context *m, double step);
 
 static inline bool
-p2pi_two_levels_is_last(const p2pi_two_levels *self, const p2p_context *m)
+p2pi_two_levels_is_last(const p2pi_two_levels *self, const p2p_method_context *m)
 {
     return m->pass + 1 == self->tau;
 }

@@ -15,25 +15,25 @@
 #include <math.h>
 
 static bool
-is_balancing_round(const p2pi_shifts *self, const p2p_context *m)
+is_balancing_round(const p2pi_shifts *self, const p2p_method_context *m)
 {
     return self->balance != NULL && fmod(m->round + 1.0, self->balance_every) == 0;
 }
 
 static p2p_status
-send_balance(const p2pi_shifts *self, p2p_context *m)
+send_balance(const p2pi_shifts *self, p2p_method_context *m)
 {
     if (!is_balancing_round(self, m))
         return P2P_OK;
     p2p_vec_sub(self->q, p2p_view_of(self->h), p2p_view_of(self->h_all));
-    return p2p_send(m, self->balance, p2p_view_of(self->q));
+    return p2p_collective_send(m, self->balance, p2p_view_of(self->q));
 }
 
 static p2p_status
-receive_balance(const p2pi_shifts *self, p2p_context *m)
+receive_balance(const p2pi_shifts *self, p2p_method_context *m)
 {
     if (is_balancing_round(self, m)) {
-        P2P_TRY(p2p_receive(m, self->balance, self->q));
+        P2P_TRY(p2p_collective_receive(m, self->balance, self->q));
         p2p_vec_axpy(self->h_all, 1, p2p_view_of(self->q));
     }
     return P2P_OK;
@@ -41,15 +41,15 @@ receive_balance(const p2pi_shifts *self, p2p_context *m)
 
 /* At the root, out = mean q_i + weight (mean h_i - H), and each sender's stored shift advances by rate q_i. */
 static p2p_status
-gather_with_stored_shifts(p2pi_compose *base, p2p_context *m)
+gather_with_stored_shifts(p2pi_compose *base, p2p_method_context *m)
 {
     const p2pi_shifts *self = base->link;
     size_t count = 0;
     p2p_heard heard;
-    p2p_status st = p2p_receive(m, base->up, self->q);
+    p2p_status st = p2p_collective_receive(m, base->up, self->q);
 
     p2p_vec_zero(base->out);
-    for (size_t i = 0; st == P2P_OK && p2p_hear_one(m, base->up, i, &heard); i++)
+    for (size_t i = 0; st == P2P_OK && p2p_collective_message(m, base->up, i, &heard); i++)
         if (heard.v.data != NULL) {
             p2p_vec_axpy(base->out, 1, heard.v);
             p2p_vec_axpy(heard.stored, self->rate, heard.v);
@@ -67,16 +67,17 @@ gather_with_stored_shifts(p2pi_compose *base, p2p_context *m)
  * Completes the uplink, and applies this node's compressed message q: h += rate q and, with error feedback, e -= q.
  */
 static p2p_status
-receive(void *instance, p2p_context *m)
+receive(void *instance, p2p_method_context *m)
 {
     p2pi_compose *base = instance;
     const p2pi_shifts *self = base->link;
 
-    P2P_TRY(base->opening.memory == P2P_STORED ? gather_with_stored_shifts(base, m) : p2pi_receive_up(base, m));
+    P2P_TRY(base->opening.memory == P2P_MEMORY_PER_NODE ? gather_with_stored_shifts(base, m)
+                                                        : p2pi_receive_up(base, m));
     if (base->absent)
         return P2P_OK;
     P2P_TRY(receive_balance(self, m));
-    P2P_TRY(p2p_sent(m, base->up, self->q));
+    P2P_TRY(p2p_collective_own_message(m, base->up, self->q));
     p2p_vec_axpy(self->h, self->rate, p2p_view_of(self->q));
     if (self->e.data != NULL)
         p2p_vec_axpy(self->e, -1, p2p_view_of(self->q));
@@ -88,37 +89,37 @@ receive(void *instance, p2p_context *m)
  * compression.
  */
 static p2p_status
-open_balance(p2pi_compose *base, p2p_context *m)
+open_balance(p2pi_compose *base, p2p_method_context *m)
 {
-    const p2p_collective_config config = { .route = P2P_ALL_REDUCE,
+    const p2p_collective_config config = { .route = P2P_ROUTE_ALL_REDUCE,
                                            .compressor = "identity",
-                                           .flags = P2P_SUMMED | P2P_SUM_ONLY };
+                                           .flags = P2P_COLLECTIVE_SUMMED | P2P_COLLECTIVE_SUM_ONLY };
     p2pi_shifts *self = base->link;
     const p2p_compressor_constants *c;
 
-    P2P_TRY(p2p_constants(m, p2pi_up_spec(base, m), 0, &c, NULL));
+    P2P_TRY(p2p_method_compressor_constants(m, p2pi_up_spec(base, m), 0, &c, NULL));
     self->balance_every = fmax(50, ceil(10 / p2pi_payload_share(m->setting, c)));
-    return p2p_open(m, &self->balance, &config);
+    return p2p_collective_open(m, &self->balance, &config);
 }
 
 static p2p_status
-open_shifts(p2pi_compose *base, p2p_context *m)
+open_shifts(p2pi_compose *base, p2p_method_context *m)
 {
     p2pi_shifts *self = base->link;
 
-    P2P_TRY(p2p_vector(m, "h", P2P_OWN, 0, &self->h));
-    P2P_TRY(p2p_vector(m, "h-all", P2P_COMMON, 0, &self->h_all));
-    P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->q));
+    P2P_TRY(p2p_state_vector(m, "h", P2P_STATE_LOCAL, 0, &self->h));
+    P2P_TRY(p2p_state_vector(m, "h-all", P2P_STATE_REPLICATED, 0, &self->h_all));
+    P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 0, &self->q));
     if (!p2pi_is_summed(base, m))
-        return p2pi_open_up(base, m, "shifts", P2P_STORED);
-    P2P_TRY(p2pi_open_up(base, m, "shifts", P2P_FORGET));
+        return p2pi_open_up(base, m, "shifts", P2P_MEMORY_PER_NODE);
+    P2P_TRY(p2pi_open_up(base, m, "shifts", P2P_MEMORY_NONE));
     return open_balance(base, m);
 }
 
 /* ---- shift */
 
 static p2p_status
-shift_send(void *instance, p2p_context *m)
+shift_send(void *instance, p2p_method_context *m)
 {
     p2pi_compose *base = instance;
     const p2pi_shifts *self = base->link;
@@ -131,7 +132,7 @@ shift_send(void *instance, p2p_context *m)
 
 /* out = G + H; H += rate s G. */
 static p2p_status
-shift_finish(void *instance, p2p_context *m)
+shift_finish(void *instance, p2p_method_context *m)
 {
     const p2pi_compose *base = instance;
     const p2pi_shifts *self = base->link;
@@ -145,17 +146,17 @@ shift_finish(void *instance, p2p_context *m)
 
 /* The automatic rate is that of diana for an unbiased compressor, else that of ef21. */
 static p2p_status
-shift_start(void *instance, p2p_context *m)
+shift_start(void *instance, p2p_method_context *m)
 {
     p2pi_compose *base = instance;
     p2pi_shifts *self = base->link;
     const p2p_compressor_constants *c;
 
-    P2P_TRY(p2p_constants(m, p2pi_up_spec(base, m), 0, &c, NULL));
-    if (c->traits & P2P_STATEFUL)
+    P2P_TRY(p2p_method_compressor_constants(m, p2pi_up_spec(base, m), 0, &c, NULL));
+    if (c->traits & P2P_COMPRESSOR_STATEFUL)
         return p2p_fail(P2P_ENOTSUP, "method \"%s\": a shift requires a compressor without memory, not \"%s\"",
                         m->setting->method, p2pi_up_spec(base, m));
-    p2pi_if_auto(&self->rate, c->traits & P2P_UNBIASED ? 1 / (1 + p2pi_omega(c)) : 1);
+    p2pi_if_auto(&self->rate, c->traits & P2P_COMPRESSOR_UNBIASED ? 1 / (1 + p2pi_omega(c)) : 1);
     self->weight = 1;
     return open_shifts(base, m);
 }
@@ -167,7 +168,7 @@ const p2pi_compose_link p2pi_up_shift = {
 /* ---- tracking; the memory of the collective holds the shifts, so the compression error is stored here */
 
 static p2p_status
-tracking_send(void *instance, p2p_context *m)
+tracking_send(void *instance, p2p_method_context *m)
 {
     p2pi_compose *base = instance;
     const p2pi_shifts *self = base->link;
@@ -176,11 +177,11 @@ tracking_send(void *instance, p2p_context *m)
     if (self->e.data == NULL)
         return p2pi_send_up(base, m);
     p2p_vec_axpby(self->e, 1, p2p_view_of(m->g), p2pi_error_weight(base, m));
-    return p2p_send(m, base->up, p2p_view_of(self->e));
+    return p2p_collective_send(m, base->up, p2p_view_of(self->e));
 }
 
 static p2p_status
-tracking_finish(void *instance, p2p_context *m)
+tracking_finish(void *instance, p2p_method_context *m)
 {
     const p2pi_compose *base = instance;
     const p2pi_shifts *self = base->link;
@@ -192,14 +193,14 @@ tracking_finish(void *instance, p2p_context *m)
 
 /* The shifts already feed the compression error back, so ef=auto does not do it again. */
 static p2p_status
-tracking_start(void *instance, p2p_context *m)
+tracking_start(void *instance, p2p_method_context *m)
 {
     p2pi_compose *base = instance;
     p2pi_shifts *self = base->link;
 
     P2P_TRY(p2pi_check_feedback(m, p2pi_up_spec(base, m), base->layers != 0));
     P2P_TRY(open_shifts(base, m));
-    return base->ef == P2PI_EF_YES ? p2p_vector(m, "e", P2P_OWN, 0, &self->e) : P2P_OK;
+    return base->ef == P2PI_EF_YES ? p2p_state_vector(m, "e", P2P_STATE_LOCAL, 0, &self->e) : P2P_OK;
 }
 
 const p2pi_compose_link p2pi_up_tracking = {

@@ -12,7 +12,7 @@ enum { MODE_EF21, MODE_MCM };
 
 /* The swarm's `compressor` setting overrides the default of option `up`, but conflicts with any other value. */
 static p2p_status
-check_option_up(const p2pi_compose *self, const p2p_setting *at)
+check_option_up(const p2pi_compose *self, const p2p_run_info *at)
 {
     for (const p2p_option *o = self->row.options; o->key != NULL; o++)
         if (o->offset == offsetof(p2pi_compose, up_spec) && strcmp(at->compressor, "auto") != 0 &&
@@ -30,27 +30,27 @@ apply_down_mode(p2pi_compose *self)
     const bool ef21 = self->down_mode == MODE_EF21;
 
     self->row.down = ef21 ? &p2pi_down_ef21 : &p2pi_down_mcm;
-    self->row.needs = ef21 ? P2P_CONTRACTIVE : P2P_UNBIASED;
+    self->row.needs = ef21 ? P2P_COMPRESSOR_CONTRACTIVE : P2P_COMPRESSOR_UNBIASED;
     self->row.wanted = ef21 ? "contractive; use down-mode=mcm" : "unbiased; use down-mode=ef21";
     self->down_share = ef21 ? 0.25 : 1 / (2 + 8 * self->omega_down + 8 * pow(self->omega_down, 1.5));
     self->alpha_down = NAN;
 }
 
 static p2p_status
-choose_downlink(p2pi_compose *self, p2p_context *m)
+choose_downlink(p2pi_compose *self, p2p_method_context *m)
 {
     const char *spec = p2pi_down_spec(self, m);
     const p2p_compressor_constants *c;
 
     if (p2pi_down_is_exact(self) && strcmp(spec, "identity") == 0)
         return P2P_OK;
-    P2P_TRY(p2p_constants(m, spec, 0, &c, NULL));
+    P2P_TRY(p2p_method_compressor_constants(m, spec, 0, &c, NULL));
     self->omega_down = p2pi_omega(c);
     const bool has_mode = self->row.down == &p2pi_down_model; /* the remedy is then the other down-mode */
 
     if (has_mode)
         apply_down_mode(self);
-    if (self->row.needs == 0 || (c->traits & (self->row.needs | P2P_LOSSLESS)))
+    if (self->row.needs == 0 || (c->traits & (self->row.needs | P2P_COMPRESSOR_LOSSLESS)))
         return P2P_OK;
     return p2p_fail(P2P_ENOTSUP, "method \"%s\": down=%s is not %s%s", m->setting->method, spec, self->row.wanted,
                     has_mode ? "" : p2pi_scaling_advice(m, spec, self->row.needs));
@@ -58,7 +58,7 @@ choose_downlink(p2pi_compose *self, p2p_context *m)
 
 /* The spec names an optimiser with its options and schedule, such as "heavy-ball:beta=0.8,schedule=cosine". */
 static p2p_status
-parse_optimiser(p2pi_compose *self, const p2p_context *m)
+parse_optimiser(p2pi_compose *self, const p2p_method_context *m)
 {
     const char *spec = self->optimiser_spec.s;
 
@@ -73,7 +73,7 @@ parse_optimiser(p2pi_compose *self, const p2p_context *m)
 }
 
 static p2p_status
-read_options(p2pi_compose *self, p2p_context *m)
+read_options(p2pi_compose *self, p2p_method_context *m)
 {
     const p2p_compressor_constants *c;
 
@@ -82,8 +82,8 @@ read_options(p2pi_compose *self, p2p_context *m)
     p2pi_unwrap(&self->optimiser_spec);
     P2P_TRY(check_option_up(self, m->setting));
     P2P_TRY(p2pi_need_traits(m, self->row.needs, self->row.wanted, &c));
-    if (self->row.memory == P2P_ERROR && self->up_spec.s[0] != '\0')
-        P2P_TRY(p2p_constants(m, p2pi_up_spec(self, m), 0, &c, NULL));
+    if (self->row.memory == P2P_MEMORY_ERROR_FEEDBACK && self->up_spec.s[0] != '\0')
+        P2P_TRY(p2p_method_compressor_constants(m, p2pi_up_spec(self, m), 0, &c, NULL));
     P2P_TRY(choose_downlink(self, m));
     P2P_TRY(parse_optimiser(self, m));
     if (!self->row.source->chooses_step)
@@ -92,19 +92,19 @@ read_options(p2pi_compose *self, p2p_context *m)
 }
 
 static p2p_status
-run(p2pi_part_fn *function, p2pi_compose *self, p2p_context *m)
+run(p2pi_part_fn *function, p2pi_compose *self, p2p_method_context *m)
 {
     return function != NULL ? function(self, m) : P2P_OK;
 }
 
 /* A row that only averages needs neither m->g nor its own message after sending. This saves two vectors. */
 static p2p_status
-make_direction(p2pi_compose *self, p2p_context *m, const p2pi_row *row)
+make_direction(p2pi_compose *self, p2p_method_context *m, const p2pi_row *row)
 {
     if (row->up != &p2pi_up_mean || row->down != &p2pi_down_direction ||
-        (p2p_problem_flags(m->problem) & P2P_PROBLEM_ZERO))
-        return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->out);
-    self->opening.flags |= p2pi_is_summed(self, m) ? P2P_SUM_ONLY : 0;
+        (p2p_problem_flags(m->problem) & P2P_PROBLEM_CONSENSUS))
+        return p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 0, &self->out);
+    self->opening.flags |= p2pi_is_summed(self, m) ? P2P_COLLECTIVE_SUM_ONLY : 0;
     self->out = m->g;
     return P2P_OK;
 }
@@ -120,7 +120,7 @@ is_separable(const p2pi_compose *self)
 }
 
 p2p_status
-p2pi_compose_start(p2pi_compose *self, p2p_context *m, const p2pi_row *row)
+p2pi_compose_start(p2pi_compose *self, p2p_method_context *m, const p2pi_row *row)
 {
     static const p2pi_source gradient = { .separable = true };
     const p2pi_source *source = row->source != NULL ? row->source : &gradient;
@@ -129,7 +129,7 @@ p2pi_compose_start(p2pi_compose *self, p2p_context *m, const p2pi_row *row)
     self->row.source = source;
     self->gradients = self->exchanges = 1;
     self->down_share = 1;
-    self->paced = (p2pi_paced){ .on = row->paces && p2p_pace(m), .shortening = 1, .size = 1 };
+    self->paced = (p2pi_paced){ .on = row->paces && p2p_method_allow_timed_rounds(m), .shortening = 1, .size = 1 };
     P2P_TRY(read_options(self, m));
     m->separable = is_separable(self) ? P2P_SEPARABLE_BY_ENTRIES : P2P_INSEPARABLE;
     P2P_TRY(make_direction(self, m, row));
@@ -139,13 +139,13 @@ p2pi_compose_start(p2pi_compose *self, p2p_context *m, const p2pi_row *row)
     if (self->paced.on)
         P2P_TRY(p2pi_paced_open(&self->paced, m, self->opening.route));
     if (self->delay)
-        P2P_TRY(p2p_vector(m, "late", P2P_OWN, 0, &self->late));
-    p2p_repeat(m, self->gradients - 1 + self->exchanges);
+        P2P_TRY(p2p_state_vector(m, "late", P2P_STATE_LOCAL, 0, &self->late));
+    p2p_method_set_passes(m, self->gradients - 1 + self->exchanges);
     return source->step != NULL ? P2P_OK : p2pi_optimiser_start(&self->optimiser, m, &self->optimiser_options);
 }
 
 p2p_status
-p2pi_compose_agreed(void *instance, p2p_context *m)
+p2pi_compose_agreed(void *instance, p2p_method_context *m)
 {
     p2pi_compose *self = instance;
 
@@ -155,19 +155,19 @@ p2pi_compose_agreed(void *instance, p2p_context *m)
 /* ---- stages */
 
 static bool
-computes(const p2pi_compose *self, const p2p_context *m)
+computes(const p2pi_compose *self, const p2p_method_context *m)
 {
     return m->pass < self->gradients && !self->absent;
 }
 
-typedef p2p_status paced_fn(p2pi_paced *self, p2p_context *m);
+typedef p2p_status paced_fn(p2pi_paced *self, p2p_method_context *m);
 
 /*
  * The links stay idle until the pass that computes the round's last gradient. With round-duration set, run the
  * function of paced_steps.h before that of the link. Either may be NULL.
  */
 static p2p_status
-run_link(paced_fn *paced, p2pi_part_fn *function, p2pi_compose *self, p2p_context *m)
+run_link(paced_fn *paced, p2pi_part_fn *function, p2pi_compose *self, p2p_method_context *m)
 {
     if (m->pass + 1 < self->gradients)
         return P2P_OK;
@@ -178,16 +178,16 @@ run_link(paced_fn *paced, p2pi_part_fn *function, p2pi_compose *self, p2p_contex
 
 /* The compression error is rescaled first, because the point of a source may depend on it. */
 static p2p_view
-up_point(void *instance, p2p_context *m)
+up_point(void *instance, p2p_method_context *m)
 {
     p2pi_compose *self = instance;
     p2p_view point;
 
-    if (m->pass == 0 && self->rescale && self->opening.memory == P2P_ERROR)
-        p2p_rescale(m, self->up, p2pi_error_weight(self, m));
-    self->absent = self->part > 0 && !p2p_sample(m, (size_t)self->part, m->round);
+    if (m->pass == 0 && self->rescale && self->opening.memory == P2P_MEMORY_ERROR_FEEDBACK)
+        p2p_collective_scale_error(m, self->up, p2pi_error_weight(self, m));
+    self->absent = self->part > 0 && !p2p_method_sample_participants(m, (size_t)self->part, m->round);
     if (!computes(self, m) || self->delay)
-        return p2p_nothing;
+        return P2P_NO_VECTOR;
     point = self->row.source->point != NULL ? self->row.source->point(self, m) : p2pi_model(self, m);
     if (self->paced.on)
         p2pi_paced_draw(&self->paced, m);
@@ -195,7 +195,7 @@ up_point(void *instance, p2p_context *m)
 }
 
 static p2p_status
-up_send(void *instance, p2p_context *m)
+up_send(void *instance, p2p_method_context *m)
 {
     p2pi_compose *self = instance;
 
@@ -207,15 +207,15 @@ up_send(void *instance, p2p_context *m)
 }
 
 static p2p_view
-delayed_point(void *instance, p2p_context *m)
+delayed_point(void *instance, p2p_method_context *m)
 {
     p2pi_compose *self = instance;
 
-    return self->delay ? p2pi_model(self, m) : p2p_nothing;
+    return self->delay ? p2pi_model(self, m) : P2P_NO_VECTOR;
 }
 
 static p2p_status
-up_receive(void *instance, p2p_context *m)
+up_receive(void *instance, p2p_method_context *m)
 {
     p2pi_compose *self = instance;
 
@@ -225,7 +225,7 @@ up_receive(void *instance, p2p_context *m)
 }
 
 static p2p_status
-down_send(void *instance, p2p_context *m)
+down_send(void *instance, p2p_method_context *m)
 {
     p2pi_compose *self = instance;
 
@@ -234,7 +234,7 @@ down_send(void *instance, p2p_context *m)
 }
 
 static p2p_status
-down_receive(void *instance, p2p_context *m)
+down_receive(void *instance, p2p_method_context *m)
 {
     p2pi_compose *self = instance;
 

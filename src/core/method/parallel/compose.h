@@ -21,17 +21,17 @@
 #include "core/method/parallel/optimiser.h"
 #include "core/method/parallel/paced_steps.h"
 
-typedef p2p_status p2pi_part_fn(void *instance, p2p_context *m);
+typedef p2p_status p2pi_part_fn(void *instance, p2p_method_context *m);
 
 /** point and compute run `gradients` times in a round, counted by m->pass, but not at a node that is absent. */
 typedef struct {
-    p2pi_part_fn *start;                               /* runs before the links start */
-    p2pi_part_fn *agreed;                              /* as in p2p_method */
-    p2p_view (*point)(void *instance, p2p_context *m); /* point of the gradient; NULL: p2pi_model */
-    p2pi_part_fn *compute;                             /* in the last pass it leaves the vector of the node in m->g */
-    p2pi_part_fn *step;                                /* updates x from `out`, instead of the optimiser */
-    bool separable;                                    /* the source works entry by entry */
-    bool chooses_step;                                 /* start sets the automatic step size, instead of the row */
+    p2pi_part_fn *start;                                      /* runs before the links start */
+    p2pi_part_fn *agreed;                                     /* as in p2p_method */
+    p2p_view (*point)(void *instance, p2p_method_context *m); /* point of the gradient; NULL: p2pi_model */
+    p2pi_part_fn *compute; /* in the last pass it leaves the vector of the node in m->g */
+    p2pi_part_fn *step;    /* updates x from `out`, instead of the optimiser */
+    bool separable;        /* the source works entry by entry */
+    bool chooses_step;     /* start sets the automatic step size, instead of the row */
 } p2pi_source;
 
 /** An uplink sends m->g and sets `out` at the root. A downlink reads `out` at the root and updates x at all nodes. */
@@ -46,12 +46,12 @@ typedef struct {
     const p2p_option *options;
     const p2pi_source *source; /* NULL: the gradient */
     const p2pi_compose_link *up, *down;
-    p2p_memory memory;  /* of p2pi_up_mean; option ef can replace P2P_ERROR_IF_BIASED */
-    unsigned flags;     /* of p2pi_up_mean: P2P_BY_RULE, P2P_SUMMED */
+    p2p_memory memory;  /* of p2pi_up_mean; option ef can replace P2P_MEMORY_ERROR_FEEDBACK_IF_BIASED */
+    unsigned flags;     /* of p2pi_up_mean: P2P_COLLECTIVE_AGGREGATED, P2P_COLLECTIVE_SUMMED */
     unsigned needs;     /* the compressor of the swarm must have one of these traits; 0: any compressor */
     const char *wanted; /* these traits in words, for the error message */
     /** Replace automatic options, before the parts start. Returns the automatic step size times L. NULL: 1. */
-    double (*choose)(void *instance, const p2p_setting *at, const p2p_compressor_constants *c);
+    double (*choose)(void *instance, const p2p_run_info *at, const p2p_compressor_constants *c);
     double delta_over; /* instead of `choose`: the step size times L is delta divided by this number */
     bool paces;        /* the source takes local steps, and follows `paced` of p2pi_compose */
     int variant;       /* for parts that serve several rows */
@@ -89,8 +89,8 @@ typedef struct {
     p2p_vec stored; /* of the downlink: its compression error, or the exact model */
 } p2pi_compose;
 
-p2p_status p2pi_compose_start(p2pi_compose *self, p2p_context *m, const p2pi_row *row);
-p2p_status p2pi_compose_agreed(void *instance, p2p_context *m);
+p2p_status p2pi_compose_start(p2pi_compose *self, p2p_method_context *m, const p2pi_row *row);
+p2p_status p2pi_compose_agreed(void *instance, p2p_method_context *m);
 extern const p2p_stage p2pi_compose_stages[2];
 
 /* ---- standard links; see uplinks.c and downlinks.c */
@@ -102,13 +102,13 @@ extern const p2pi_compose_link p2pi_down_model, p2pi_down_direction, p2pi_down_e
 /* ---- for other links */
 
 /** Returns true if the uplink must be an all-reduce. */
-bool p2pi_is_summed(const p2pi_compose *self, const p2p_context *m);
+bool p2pi_is_summed(const p2pi_compose *self, const p2p_method_context *m);
 /** P2P_ENOTSUP: error feedback around this compressor diverges. */
-p2p_status p2pi_check_feedback(p2p_context *m, const char *spec, bool by_layers);
+p2p_status p2pi_check_feedback(p2p_method_context *m, const char *spec, bool by_layers);
 /** Complete `opening`, and open `up` with it. */
-p2p_status p2pi_open_up(p2pi_compose *self, p2p_context *m, const char *name, p2p_memory memory);
+p2p_status p2pi_open_up(p2pi_compose *self, p2p_method_context *m, const char *name, p2p_memory memory);
 /** Open `down` as a broadcast with the compressor of option down. */
-p2p_status p2pi_open_down(p2pi_compose *self, p2p_context *m, p2p_collective_config config);
+p2p_status p2pi_open_down(p2pi_compose *self, p2p_method_context *m, p2p_collective_config config);
 /** Send m->g in `up`, and receive `out`. */
 p2pi_part_fn p2pi_send_up, p2pi_receive_up;
 /** Send `out` in `down`, and update x along the received vector. */
@@ -116,9 +116,9 @@ p2pi_part_fn p2pi_send_down, p2pi_receive_down;
 /** Update x at the root, and send it in `down`. */
 p2pi_part_fn p2pi_send_model, p2pi_receive_model;
 
-/** Config of a gather for p2p_open: its compressor, then other designated members. */
-#define P2PI_GATHER(...) (&(p2p_collective_config){ .route = P2P_GATHER, .compressor = __VA_ARGS__ })
-#define P2PI_REFERENCES(rate_) .memory = P2P_REFERENCE, .rate = (rate_), .gain = 1
+/** Config of a gather for p2p_collective_open: its compressor, then other designated members. */
+#define P2PI_GATHER(...) (&(p2p_collective_config){ .route = P2P_ROUTE_GATHER, .compressor = __VA_ARGS__ })
+#define P2PI_REFERENCES(rate_) .memory = P2P_MEMORY_REFERENCE, .rate = (rate_), .gain = 1
 
 /* ---- for all parts */
 
@@ -126,39 +126,39 @@ p2pi_part_fn p2pi_send_model, p2pi_receive_model;
 #define P2PI_NONZEROS "threshold:lambda=1e-37"
 
 /** The model at which this node computes gradients. */
-p2p_view p2pi_model(const p2pi_compose *self, const p2p_context *m);
+p2p_view p2pi_model(const p2pi_compose *self, const p2p_method_context *m);
 /** Update x along `out`, which is overwritten. */
-p2p_status p2pi_descend(p2pi_compose *self, p2p_context *m);
+p2p_status p2pi_descend(p2pi_compose *self, p2p_method_context *m);
 /** Call `choose` of the row with these constants, and set the automatic step size. May be repeated in `agreed`. */
-p2p_status p2pi_choose_step(p2pi_compose *self, p2p_context *m, const p2p_compressor_constants *c);
+p2p_status p2pi_choose_step(p2pi_compose *self, p2p_method_context *m, const p2p_compressor_constants *c);
 /** The step size that results if `choose` returns this factor. 0: L is unknown. */
-double p2pi_step_ahead(const p2pi_compose *self, const p2p_setting *at, double factor);
+double p2pi_step_ahead(const p2pi_compose *self, const p2p_run_info *at, double factor);
 /** Compressor of the uplink: the one that the swarm names, else option up, else identity. */
-const char *p2pi_up_spec(const p2pi_compose *self, const p2p_context *m);
+const char *p2pi_up_spec(const p2pi_compose *self, const p2p_method_context *m);
 /** Compressor of the downlink, with the words same, none and nonzeros replaced. */
-const char *p2pi_down_spec(const p2pi_compose *self, const p2p_context *m);
+const char *p2pi_down_spec(const p2pi_compose *self, const p2p_method_context *m);
 /** Returns true if option down is none or nonzeros. */
 bool p2pi_down_is_exact(const p2pi_compose *self);
 /** *biased = 1 if the compressor is biased and has no error feedback of its own. */
-p2p_status p2pi_is_biased(p2p_context *m, const char *spec, bool *biased);
+p2p_status p2pi_is_biased(p2p_method_context *m, const char *spec, bool *biased);
 /** Factor of a stored compression error in this round, by option ef-rescale. */
-double p2pi_error_weight(const p2pi_compose *self, const p2p_context *m);
+double p2pi_error_weight(const p2pi_compose *self, const p2p_method_context *m);
 /** P2P_EINVAL: option part is above the number of nodes. */
-p2p_status p2pi_check_part(const p2p_context *m, int64_t part);
+p2p_status p2pi_check_part(const p2p_method_context *m, int64_t part);
 /** Unwrap the compressor of option `key`, and get its omega, which may be NULL. P2P_ENOTSUP: it is biased. */
-p2p_status p2pi_need_unbiased(p2p_context *m, const char *key, p2p_text *spec, double *omega);
+p2p_status p2pi_need_unbiased(p2p_method_context *m, const char *key, p2p_text *spec, double *omega);
 /**
  * The step size times L for an estimate of the gradient whose error shrinks by `rate` in each round:
  * min(1 / (1 + sqrt(variance)), rate L / (2 mu)).
  */
-double p2pi_tracking_step(const p2p_setting *at, double rate, double variance);
+double p2pi_tracking_step(const p2p_run_info *at, double rate, double variance);
 
 /* ---- rows */
 
 #define P2PI_AVERAGE(memory_) .up = &p2pi_up_mean, .down = &p2pi_down_direction, .memory = memory_
 #define P2PI_NEEDS(traits, words) .needs = (traits), .wanted = words
-#define P2PI_NEEDS_UNBIASED P2PI_NEEDS(P2P_UNBIASED, "unbiased")
-#define P2PI_NEEDS_CONTRACTIVE P2PI_NEEDS(P2P_CONTRACTIVE, "contractive")
+#define P2PI_NEEDS_UNBIASED P2PI_NEEDS(P2P_COMPRESSOR_UNBIASED, "unbiased")
+#define P2PI_NEEDS_CONTRACTIVE P2PI_NEEDS(P2P_COMPRESSOR_CONTRACTIVE, "contractive")
 
 /** Define the vtable of a method with instance `type`, whose id_start function calls p2pi_compose_start. */
 #define P2PI_COMPOSED(id, type, name, help, paper, options_, traits_, compressor_)                                   \
@@ -167,7 +167,7 @@ double p2pi_tracking_step(const p2p_setting *at, double rate, double variance);
 
 /** Define a method. compressor: as in p2p_method. The other arguments are designated members of p2pi_row. */
 #define P2PI_ROW(id, type, name, help, paper, options_, traits, compressor, ...)                                     \
-    static p2p_status id##_start(void *instance, p2p_context *m)                                                     \
+    static p2p_status id##_start(void *instance, p2p_method_context *m)                                              \
     {                                                                                                                \
         static const p2pi_row row = { .options = options_, __VA_ARGS__ };                                            \
         return p2pi_compose_start(instance, m, &row);                                                                \

@@ -16,30 +16,31 @@
 
 /* Returns the step size times L, which falls with the relative variance of the mean message. */
 static double
-choose_dqsgd(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
+choose_dqsgd(void *instance, const p2p_run_info *at, const p2p_compressor_constants *c)
 {
     (void)instance;
     return 1 / (1 + 2 * p2pi_omega(c) / p2pi_independent_senders(c, (double)at->nodes));
 }
 
 static p2p_status
-warn_if_biased(void *instance, p2p_context *m)
+warn_if_biased(void *instance, p2p_method_context *m)
 {
     const p2p_compressor_constants *c;
 
-    P2P_TRY(p2p_constants(m, NULL, 0, &c, NULL));
-    if (!(c->traits & (P2P_UNBIASED | P2P_LOSSLESS)) && m->setting->nodes > 1)
-        p2p_warn(m,
-                 "method \"%s\": with a biased compressor and several nodes it may diverge; use an unbiased one, "
-                 "such as qinf",
-                 m->setting->method);
-    return p2pi_open_up(instance, m, NULL, P2P_FORGET);
+    P2P_TRY(p2p_method_compressor_constants(m, NULL, 0, &c, NULL));
+    if (!(c->traits & (P2P_COMPRESSOR_UNBIASED | P2P_COMPRESSOR_LOSSLESS)) && m->setting->nodes > 1)
+        p2p_method_warn(
+            m,
+            "method \"%s\": with a biased compressor and several nodes it may diverge; use an unbiased one, "
+            "such as qinf",
+            m->setting->method);
+    return p2pi_open_up(instance, m, NULL, P2P_MEMORY_NONE);
 }
 
 static p2p_status
-open_uncompressed(void *instance, p2p_context *m)
+open_uncompressed(void *instance, p2p_method_context *m)
 {
-    return p2pi_open_plain(m, &((p2pi_compose *)instance)->up, P2P_GATHER, P2P_BY_RULE);
+    return p2pi_open_plain(m, &((p2pi_compose *)instance)->up, P2P_ROUTE_GATHER, P2P_COLLECTIVE_AGGREGATED);
 }
 
 static const p2pi_compose_link any_compressor = {
@@ -55,17 +56,18 @@ static const p2p_option plain_options[] = { P2PI_STEP, P2PI_DOWN_MODE, P2PI_END 
 P2PI_ROW(gd, p2pi_compose, "gd", "gradient descent with a parameter server", "Cauchy 1847", plain_options,
          P2P_METHOD_EXACT | P2P_METHOD_PROX | P2P_METHOD_ROBUST, "identity", LINKS(uncompressed));
 P2PI_ROW(dqsgd, p2pi_compose, "dqsgd", "gradient descent with an unbiased compressor; inexact", "arXiv:2009.02388",
-         plain_options, P2P_METHOD_ROBUST, NULL, LINKS(p2pi_up_mean), .flags = P2P_BY_RULE, P2PI_NEEDS_UNBIASED,
-         .choose = choose_dqsgd);
+         plain_options, P2P_METHOD_ROBUST, NULL, LINKS(p2pi_up_mean), .flags = P2P_COLLECTIVE_AGGREGATED,
+         P2PI_NEEDS_UNBIASED, .choose = choose_dqsgd);
 P2PI_ROW(dcgd, p2pi_compose, "dcgd", "gradient descent with any compressor; a biased compressor may diverge",
-         "arXiv:2002.12410", plain_options, P2P_METHOD_ROBUST, NULL, LINKS(any_compressor), .flags = P2P_BY_RULE);
+         "arXiv:2002.12410", plain_options, P2P_METHOD_ROBUST, NULL, LINKS(any_compressor),
+         .flags = P2P_COLLECTIVE_AGGREGATED);
 P2PI_ROW(ef_sgd, p2pi_compose, "ef-sgd", "gradient descent with error feedback; inexact", "arXiv:2009.02388",
-         plain_options, 0, "topk:k=1%", LINKS(p2pi_up_mean), .memory = P2P_ERROR, .flags = P2P_BY_RULE,
-         P2PI_NEEDS_CONTRACTIVE, .delta_over = 10);
+         plain_options, 0, "topk:k=1%", LINKS(p2pi_up_mean), .memory = P2P_MEMORY_ERROR_FEEDBACK,
+         .flags = P2P_COLLECTIVE_AGGREGATED, P2PI_NEEDS_CONTRACTIVE, .delta_over = 10);
 P2PI_ROW(ef_sgd_linear, p2pi_compose, "ef-sgd-linear",
          "error feedback with the same linear compressor at all nodes; exact", "arXiv:2009.02388", plain_options,
-         P2P_METHOD_EXACT, "randk:k=1%,shared=1,scale=0", LINKS(p2pi_up_mean), .memory = P2P_ERROR,
-         P2PI_NEEDS(P2P_LINEAR, "linear and shared; use randk:shared=1,scale=0"), .delta_over = 10);
+         P2P_METHOD_EXACT, "randk:k=1%,shared=1,scale=0", LINKS(p2pi_up_mean), .memory = P2P_MEMORY_ERROR_FEEDBACK,
+         P2PI_NEEDS(P2P_COMPRESSOR_LINEAR, "linear and shared; use randk:shared=1,scale=0"), .delta_over = 10);
 
 /* ---- differences from reference vectors */
 
@@ -76,7 +78,7 @@ typedef struct {
 
 /* Returns the step size times L. Averaging divides the compressor's relative variance omega by the senders. */
 static double
-choose_diana(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
+choose_diana(void *instance, const p2p_run_info *at, const p2p_compressor_constants *c)
 {
     p2pi_compose *p = instance;
 
@@ -90,7 +92,7 @@ choose_diana(void *instance, const p2p_setting *at, const p2p_compressor_constan
  * squared change of g_i.
  */
 static double
-choose_ef21(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
+choose_ef21(void *instance, const p2p_run_info *at, const p2p_compressor_constants *c)
 {
     p2pi_compose *p = instance;
     const double theta = 1 - sqrt(1 - p2pi_delta(c)), beta = (1 - p2pi_delta(c)) / theta;
@@ -112,7 +114,7 @@ errors_of(const p2p_compressor_constants *c, double independent_messages)
 {
     const double total = sqrt(1 - c->delta);
 
-    if (c->traits & (P2P_UNBIASED | P2P_LOSSLESS))
+    if (c->traits & (P2P_COMPRESSOR_UNBIASED | P2P_COMPRESSOR_LOSSLESS))
         return (errors){ 0, p2pi_omega(c) / independent_messages, NAN };
     return c->bias < 1 ? (errors){ c->bias, c->variance / independent_messages, total } : (errors){ total, 0, NAN };
 }
@@ -141,7 +143,7 @@ best_scale(errors e)
  * message, and nu for their mean.
  */
 static double
-choose_ef_bv(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
+choose_ef_bv(void *instance, const p2p_run_info *at, const p2p_compressor_constants *c)
 {
     p2pi_compose *p = instance;
     const double senders = ((ef_bv *)instance)->shared ? 1 : p2pi_independent_senders(c, (double)at->nodes);
@@ -155,15 +157,16 @@ choose_ef_bv(void *instance, const p2p_setting *at, const p2p_compressor_constan
 }
 
 static p2p_status
-need_bounded_bias(void *instance, p2p_context *m)
+need_bounded_bias(void *instance, p2p_method_context *m)
 {
     const p2p_compressor_constants *c;
 
     (void)instance;
-    P2P_TRY(p2p_constants(m, NULL, 0, &c, NULL));
-    if (c->bias < 1 && !(c->traits & P2P_STATEFUL))
+    P2P_TRY(p2p_method_compressor_constants(m, NULL, 0, &c, NULL));
+    if (c->bias < 1 && !(c->traits & P2P_COMPRESSOR_STATEFUL))
         return P2P_OK;
-    return p2pi_need_traits(m, P2P_UNBIASED | P2P_CONTRACTIVE, "unbiased or contractive, and has no known bias", &c);
+    return p2pi_need_traits(m, P2P_COMPRESSOR_UNBIASED | P2P_COMPRESSOR_CONTRACTIVE,
+                            "unbiased or contractive, and has no known bias", &c);
 }
 
 static const p2pi_source checked_gradient = { .start = need_bounded_bias, .separable = true };

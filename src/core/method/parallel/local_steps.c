@@ -16,7 +16,7 @@
 #include "core/method/parallel/shifted_steps.h"
 
 static p2p_view
-local_point(void *instance, p2p_context *m)
+local_point(void *instance, p2p_method_context *m)
 {
     const p2pi_local *self = instance;
 
@@ -28,7 +28,7 @@ local_point(void *instance, p2p_context *m)
 
 /* One step y <- y - lr (g - (h_i - h)). After the last one, m->g holds v = x - y. */
 static p2p_status
-local_step(void *instance, p2p_context *m)
+local_step(void *instance, p2p_method_context *m)
 {
     p2pi_local *self = instance;
     p2pi_shifts *shifts = &self->shifts;
@@ -48,7 +48,7 @@ local_step(void *instance, p2p_context *m)
 }
 
 static p2p_status
-delta_start(void *instance, p2p_context *m)
+delta_start(void *instance, p2p_method_context *m)
 {
     p2pi_local *self = instance;
 
@@ -57,7 +57,7 @@ delta_start(void *instance, p2p_context *m)
     self->base.gradients = self->base.paced.on ? 1 : (size_t)self->tau;
     if (self->base.row.up == &p2pi_up_tracking)
         self->base.link = &self->shifts;
-    return p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->y);
+    return p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 0, &self->y);
 }
 
 const p2pi_source p2pi_source_delta = {
@@ -72,56 +72,56 @@ typedef struct {
 } scaffold;
 
 static p2p_status
-pair_send_up(void *instance, p2p_context *m)
+pair_send_up(void *instance, p2p_method_context *m)
 {
     scaffold *self = instance;
     const p2pi_shifts *c = &self->local.shifts;
 
     P2P_TRY(p2pi_send_up(self, m));
     p2p_vec_combine3(c->h, 1, p2p_view_of(c->h), c->rate, p2p_view_of(m->g), -1, p2p_view_of(c->h_all));
-    return p2p_send(m, self->up, p2p_view_of(c->h));
+    return p2p_collective_send(m, self->up, p2p_view_of(c->h));
 }
 
 static p2p_status
-pair_receive_up(void *instance, p2p_context *m)
+pair_receive_up(void *instance, p2p_method_context *m)
 {
     scaffold *self = instance;
 
     P2P_TRY(p2pi_receive_up(self, m));
-    return p2p_receive(m, self->up, self->local.shifts.h_all);
+    return p2p_collective_receive(m, self->up, self->local.shifts.h_all);
 }
 
 static p2p_status
-pair_send_down(void *instance, p2p_context *m)
+pair_send_down(void *instance, p2p_method_context *m)
 {
     scaffold *self = instance;
 
     P2P_TRY(p2pi_down_direction.send(self, m));
-    return p2p_send(m, self->down, p2p_view_of(self->local.shifts.h_all));
+    return p2p_collective_send(m, self->down, p2p_view_of(self->local.shifts.h_all));
 }
 
 static p2p_status
-pair_receive_down(void *instance, p2p_context *m)
+pair_receive_down(void *instance, p2p_method_context *m)
 {
     scaffold *self = instance;
 
     P2P_TRY(p2pi_down_direction.receive(self, m));
     if (m->root)
         return P2P_OK;
-    return p2p_receive(m, self->down, self->local.shifts.h_all);
+    return p2p_collective_receive(m, self->down, self->local.shifts.h_all);
 }
 
 static p2p_status
-pair_start(void *instance, p2p_context *m)
+pair_start(void *instance, p2p_method_context *m)
 {
     scaffold *self = instance;
 
-    P2P_TRY(p2p_vector(m, "c", P2P_OWN, 0, &self->local.shifts.h));
-    P2P_TRY(p2p_vector(m, "c-all", P2P_COMMON, 0, &self->local.shifts.h_all));
+    P2P_TRY(p2p_state_vector(m, "c", P2P_STATE_LOCAL, 0, &self->local.shifts.h));
+    P2P_TRY(p2p_state_vector(m, "c-all", P2P_STATE_REPLICATED, 0, &self->local.shifts.h_all));
     P2P_TRY(p2pi_up_mean.start(self, m));
     P2P_TRY(p2pi_down_direction.start(self, m));
-    P2P_TRY(p2pi_open_plain(m, &self->up, P2P_GATHER, 0));
-    return p2pi_open_plain(m, &self->down, P2P_BROADCAST, 0);
+    P2P_TRY(p2pi_open_plain(m, &self->up, P2P_ROUTE_GATHER, 0));
+    return p2pi_open_plain(m, &self->down, P2P_ROUTE_BROADCAST, 0);
 }
 
 static const p2pi_compose_link pair_up = { .start = pair_start, .send = pair_send_up, .receive = pair_receive_up };
@@ -130,14 +130,14 @@ static const p2pi_compose_link pair_down = { .send = pair_send_down, .receive = 
 /* ---- rows */
 
 static void
-set_auto_tau(p2pi_local *self, const p2p_setting *at, int64_t tau)
+set_auto_tau(p2pi_local *self, const p2p_run_info *at, int64_t tau)
 {
     if (self->tau == P2P_AUTO_INT && (!self->base.paced.on || p2pi_paced_needs_limit(&self->base.common, at)))
         self->tau = tau;
 }
 
 static double
-choose_few_steps(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
+choose_few_steps(void *instance, const p2p_run_info *at, const p2p_compressor_constants *c)
 {
     enum { DEFAULT_LOCAL_STEPS = 4 };
     (void)c;
@@ -147,7 +147,7 @@ choose_few_steps(void *instance, const p2p_setting *at, const p2p_compressor_con
 
 /* With exact gradients, about sqrt(L / mu) corrected steps need the fewest rounds. The limit bounds their work. */
 static double
-choose_tau(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
+choose_tau(void *instance, const p2p_run_info *at, const p2p_compressor_constants *c)
 {
     p2pi_local *self = instance;
     const bool known =
@@ -169,7 +169,7 @@ static const p2p_option qsparse_options[] = { OPTIONS("topk:k=1%") };
 
 #define ROW(id, name, help, paper, options)                                                                          \
     P2PI_ROW(id, p2pi_local, name, help, paper, options, 0, "auto", .source = &p2pi_source_delta,                    \
-             P2PI_AVERAGE(P2P_ERROR_IF_BIASED), .choose = choose_few_steps, .paces = true)
+             P2PI_AVERAGE(P2P_MEMORY_ERROR_FEEDBACK_IF_BIASED), .choose = choose_few_steps, .paces = true)
 
 ROW(local_sgd, "local-sgd", "local SGD (FedAvg): tau local steps, then an average", "arXiv:1602.05629",
     local_sgd_options);
@@ -179,8 +179,10 @@ ROW(qsparse_local, "qsparse-local", "local-sgd with sparse messages and error fe
 P2PI_ROW(fedcomgate, p2pi_local, "fedcomgate",
          "FedCOMGATE: fedcom with gradient tracking, for heterogeneous (non-IID) data", "arXiv:2007.01154",
          fedcom_options, P2P_METHOD_SEARCH, "auto", .source = &p2pi_source_delta, .up = &p2pi_up_tracking,
-         .down = &p2pi_down_direction, .memory = P2P_ERROR_IF_BIASED, .choose = choose_tau, .paces = true);
+         .down = &p2pi_down_direction, .memory = P2P_MEMORY_ERROR_FEEDBACK_IF_BIASED, .choose = choose_tau,
+         .paces = true);
 P2PI_ROW(scaffold, scaffold, "scaffold",
          "SCAFFOLD: local-sgd with control variates, for heterogeneous (non-IID) data", "arXiv:1910.06378",
          local_sgd_options, P2P_METHOD_SEARCH, "auto", .source = &p2pi_source_delta, .up = &pair_up,
-         .down = &pair_down, .memory = P2P_ERROR_IF_BIASED, .choose = choose_few_steps, .paces = true);
+         .down = &pair_down, .memory = P2P_MEMORY_ERROR_FEEDBACK_IF_BIASED, .choose = choose_few_steps,
+         .paces = true);

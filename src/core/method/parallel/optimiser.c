@@ -138,11 +138,11 @@ p2pi_optimiser_parse(const char *key, p2p_text spec, p2pi_optimiser_param *p, p2
     static const p2p_option plain[] = { P2PI_OPTIMISER_OPTIONS("sgd", parsed_spec, p), P2PI_END };
     static const p2p_option all[] = { P2PI_OPTIMISER_OPTIONS("sgd", parsed_spec, p), P2PI_OPTIONS_SCHEDULE,
                                       P2PI_END };
-    const p2p_entry entry = { .name = key,
-                              .help = "",
-                              .source = "",
-                              .options = schedule != NULL ? all : plain,
-                              .param_size = sizeof(parsed_spec) };
+    const p2p_component_info entry = { .name = key,
+                                       .help = "",
+                                       .source = "",
+                                       .options = schedule != NULL ? all : plain,
+                                       .param_size = sizeof(parsed_spec) };
     char text[P2P_TEXT_MAX + 16], *colon;
     parsed_spec parsed;
 
@@ -158,21 +158,21 @@ p2pi_optimiser_parse(const char *key, p2p_text spec, p2pi_optimiser_param *p, p2
 }
 
 static p2p_status
-start_muon(p2pi_optimiser *self, p2p_context *m)
+start_muon(p2pi_optimiser *self, p2p_method_context *m)
 {
     size_t most = 1;
 
     for (size_t l = 0; l < self->layers; l++)
         if (p2pi_orthogonalise_work(&self->layer[l]) > most)
             most = p2pi_orthogonalise_work(&self->layer[l]);
-    return p2p_vector(m, NULL, P2P_SCRATCH, most, &self->work);
+    return p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, most, &self->work);
 }
 
 static p2p_status
-start(p2pi_optimiser *self, p2p_context *m, p2pi_optimiser_param *p, p2p_keeping keeping)
+start(p2pi_optimiser *self, p2p_method_context *m, p2pi_optimiser_param *p, p2p_keeping keeping)
 {
     const double adam_eps = 1e-8, layerwise_eps = 1e-6, default_weight_decay = 0.01;
-    const bool own = keeping == P2P_OWN;
+    const bool own = keeping == P2P_STATE_LOCAL;
 
     if (p->kind >= ADAM) {
         p2pi_if_auto(&p->eps, p->kind >= LAMB ? layerwise_eps : adam_eps);
@@ -184,30 +184,30 @@ start(p2pi_optimiser *self, p2p_context *m, p2pi_optimiser_param *p, p2p_keeping
         m->separable = P2P_SEPARABLE_BY_LAYERS;
     p2p_problem_layers(m->problem, &self->layers, &self->layer);
     if (p->kind != SGD)
-        P2P_TRY(p2p_vector(m, own ? "own-m" : "m", keeping, 0, &self->m));
+        P2P_TRY(p2p_state_vector(m, own ? "own-m" : "m", keeping, 0, &self->m));
     if (p->kind >= ADAM)
-        P2P_TRY(p2p_vector(m, own ? "own-v" : "v", keeping, 0, &self->v));
+        P2P_TRY(p2p_state_vector(m, own ? "own-v" : "v", keeping, 0, &self->v));
     if (p->kind == AMSGRAD || p->kind == ADAM_AMSGRAD)
-        P2P_TRY(p2p_vector(m, own ? "own-top" : "top", keeping, 0, &self->top));
+        P2P_TRY(p2p_state_vector(m, own ? "own-top" : "top", keeping, 0, &self->top));
     if (p->kind >= LAMB)
-        P2P_TRY(p2p_vector(m, NULL, P2P_SCRATCH, 0, &self->r));
+        P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 0, &self->r));
     if (p->kind >= ADAM)
-        P2P_TRY(p2p_number(m, own ? "own-took" : "took", keeping, &self->took));
+        P2P_TRY(p2p_state_scalar(m, own ? "own-took" : "took", keeping, &self->took));
     if (p->kind != MUON)
         return P2P_OK;
     return start_muon(self, m);
 }
 
 p2p_status
-p2pi_optimiser_start(p2pi_optimiser *self, p2p_context *m, p2pi_optimiser_param *p)
+p2pi_optimiser_start(p2pi_optimiser *self, p2p_method_context *m, p2pi_optimiser_param *p)
 {
-    return start(self, m, p, P2P_COMMON);
+    return start(self, m, p, P2P_STATE_REPLICATED);
 }
 
 p2p_status
-p2pi_optimiser_start_own(p2pi_optimiser *self, p2p_context *m, p2pi_optimiser_param *p)
+p2pi_optimiser_start_own(p2pi_optimiser *self, p2p_method_context *m, p2pi_optimiser_param *p)
 {
-    return start(self, m, p, P2P_OWN);
+    return start(self, m, p, P2P_STATE_LOCAL);
 }
 
 p2pi_optimiser
@@ -251,7 +251,7 @@ p2pi_optimiser_heeds_curvature(const p2pi_optimiser_param *p)
 
 /* With exact gradients and known constants, Nesterov's momentum is (1 - q) / (1 + q) for q = sqrt(mu / L). */
 double
-p2pi_optimiser_auto_beta(p2pi_optimiser_param *p, const p2p_setting *at, bool exact)
+p2pi_optimiser_auto_beta(p2pi_optimiser_param *p, const p2p_run_info *at, bool exact)
 {
     const double default_beta = 0.9;
     const bool has_auto_nesterov = p->kind == NESTEROV && p2p_is_auto(p->beta) && p->damp == 0;
@@ -268,13 +268,13 @@ p2pi_optimiser_auto_beta(p2pi_optimiser_param *p, const p2p_setting *at, bool ex
  * a fixed length, of which compression noise leaves only the fraction sqrt(share) for the gradient.
  */
 p2p_status
-p2pi_optimiser_auto_step(const p2pi_optimiser_param *p, p2p_context *m, double share)
+p2pi_optimiser_auto_step(const p2pi_optimiser_param *p, p2p_method_context *m, double share)
 {
     if (p->kind == SGD)
         return p2pi_momentum_step(m, share, 2);
     if (p2pi_optimiser_heeds_curvature(p))
         return p2pi_momentum_step(m, (1 - p->beta) / (1 - p->damp) * share, 2 * (1 + p->beta));
-    if (p->kind == ADAM && (p2p_problem_flags(m->problem) & P2P_PROBLEM_NETWORK))
-        return p2p_auto_step(m, fmax(1e-3, fmin(0.03, 75 / (double)m->setting->dim)), 0);
-    return p2p_auto_step(m, p->kind == LANS ? fmin(1e-2, 1e-3 / sqrt(share)) : 1e-3, 0);
+    if (p->kind == ADAM && (p2p_problem_flags(m->problem) & P2P_PROBLEM_NEURAL_NETWORK))
+        return p2p_method_auto_step(m, fmax(1e-3, fmin(0.03, 75 / (double)m->setting->dim)), 0);
+    return p2p_method_auto_step(m, p->kind == LANS ? fmin(1e-2, 1e-3 / sqrt(share)) : 1e-3, 0);
 }

@@ -44,21 +44,21 @@ typedef struct {
 
 /** Parse the value of option `key`, such as "(adam:beta=0.8)". It may have a schedule, unless `schedule` is NULL. */
 p2p_status p2pi_optimiser_parse(const char *key, p2p_text spec, p2pi_optimiser_param *p, p2p_step_schedule *schedule);
-/** Replace the automatic values of p, and allocate the state, which is P2P_COMMON. */
-p2p_status p2pi_optimiser_start(p2pi_optimiser *self, p2p_context *m, p2pi_optimiser_param *p);
-/** As p2pi_optimiser_start, for a second optimiser whose state is P2P_OWN. */
-p2p_status p2pi_optimiser_start_own(p2pi_optimiser *self, p2p_context *m, p2pi_optimiser_param *p);
+/** Replace the automatic values of p, and allocate the state, which is P2P_STATE_REPLICATED. */
+p2p_status p2pi_optimiser_start(p2pi_optimiser *self, p2p_method_context *m, p2pi_optimiser_param *p);
+/** As p2pi_optimiser_start, for a second optimiser whose state is P2P_STATE_LOCAL. */
+p2p_status p2pi_optimiser_start_own(p2pi_optimiser *self, p2p_method_context *m, p2pi_optimiser_param *p);
 /** Returns an optimiser for one layer. It borrows the layer, and the state of self from entry `from` on. */
 p2pi_optimiser p2pi_optimiser_slice(const p2pi_optimiser *self, size_t from, const p2p_layer *layer);
 /** Update x along g with the step size lr. g may be overwritten. */
 void p2pi_optimiser_step(p2pi_optimiser *self, p2p_vec x, p2p_vec g, double lr);
-/** p2p_auto_step with `share` of the usual step size of the optimiser, also for updates. Second moments need no L. */
-p2p_status p2pi_optimiser_auto_step(const p2pi_optimiser_param *p, p2p_context *m, double share);
+/** p2p_method_auto_step with `share` of the usual step size of the optimiser, also for updates. Second moments need no L. */
+p2p_status p2pi_optimiser_auto_step(const p2pi_optimiser_param *p, p2p_method_context *m, double share);
 /**
  * Replace beta=auto. Returns the `share` that suits it. exact: the optimiser gets the exact gradient of f, so
  * Nesterov's method can take the step size 1/L.
  */
-double p2pi_optimiser_auto_beta(p2pi_optimiser_param *p, const p2p_setting *at, bool exact);
+double p2pi_optimiser_auto_beta(p2pi_optimiser_param *p, const p2p_run_info *at, bool exact);
 /** Returns true if the optimiser has no second moments. Its step size is then in units of 1/L. */
 bool p2pi_optimiser_heeds_curvature(const p2pi_optimiser_param *p);
 

@@ -17,7 +17,7 @@
 #ifndef P2PI_PACED_STEPS_H
 #define P2PI_PACED_STEPS_H
 
-#include <p2popt/pace.h>
+#include <p2popt/unstable/method.h>
 
 #include <stdbool.h>
 
@@ -33,24 +33,24 @@ typedef struct {
 } p2pi_paced;
 
 /** Returns true if step=auto will follow from L. Many such steps would lead each node to its own optimum. */
-bool p2pi_paced_needs_limit(const p2p_method_options *options, const p2p_setting *at);
+bool p2pi_paced_needs_limit(const p2p_method_options *options, const p2p_run_info *at);
 /** Set the limit from the option tau (auto: none). A limit is P2P_ENOTSUP if the application takes the steps. */
-p2p_status p2pi_paced_limit(p2pi_paced *self, p2p_context *m, int64_t tau);
+p2p_status p2pi_paced_limit(p2pi_paced *self, p2p_method_context *m, int64_t tau);
 /** Allocate the state, and open the collectives of the weight. route: that of the v_i. */
-p2p_status p2pi_paced_open(p2pi_paced *self, p2p_context *m, p2p_route route);
+p2p_status p2pi_paced_open(p2pi_paced *self, p2p_method_context *m, p2p_route route);
 
 /** Choose the minibatch of this pass. */
-void p2pi_paced_draw(const p2pi_paced *self, p2p_context *m);
+void p2pi_paced_draw(const p2pi_paced *self, p2p_method_context *m);
 /** Count the step of this pass, before it is taken. Returns 1 if it is the last one. */
-int p2pi_paced_count(p2pi_paced *self, const p2p_context *m);
+int p2pi_paced_count(p2pi_paced *self, const p2p_method_context *m);
 
 /* ---- the last pass: the uplink, the downlink, and the update */
 
 /** Turn m->g = x - y_i into v_i, and send the weight. */
-p2p_status p2pi_paced_send_up(p2pi_paced *self, p2p_context *m);
-p2p_status p2pi_paced_receive_up(p2pi_paced *self, p2p_context *m);
-p2p_status p2pi_paced_send_down(p2pi_paced *self, p2p_context *m);
-p2p_status p2pi_paced_receive_down(p2pi_paced *self, p2p_context *m);
+p2p_status p2pi_paced_send_up(p2pi_paced *self, p2p_method_context *m);
+p2p_status p2pi_paced_receive_up(p2pi_paced *self, p2p_method_context *m);
+p2p_status p2pi_paced_send_down(p2pi_paced *self, p2p_method_context *m);
+p2p_status p2pi_paced_receive_down(p2pi_paced *self, p2p_method_context *m);
 /** Turn the mean of the v_i into the direction. */
 void p2pi_paced_scale(const p2pi_paced *self, p2p_vec mean);
 

@@ -15,17 +15,17 @@ static const double UNDAMPED = 0.9;
 static const double STEP_MIN = 1e-5;
 
 p2p_status
-p2pi_step_guard_start(p2pi_step_guard *self, p2p_context *m)
+p2pi_step_guard_start(p2pi_step_guard *self, p2p_method_context *m)
 {
-    P2P_TRY(p2p_number(m, "halvings", P2P_COMMON, &self->halvings));
-    P2P_TRY(p2p_number(m, "reversals", P2P_COMMON, &self->reversals));
-    P2P_TRY(p2p_number(m, "step-before", P2P_COMMON, &self->before));
-    P2P_TRY(p2p_number(m, "watched", P2P_COMMON, &self->rounds));
-    return p2p_vector(m, "previous-step", P2P_COMMON, 0, &self->previous);
+    P2P_TRY(p2p_state_scalar(m, "halvings", P2P_STATE_REPLICATED, &self->halvings));
+    P2P_TRY(p2p_state_scalar(m, "reversals", P2P_STATE_REPLICATED, &self->reversals));
+    P2P_TRY(p2p_state_scalar(m, "step-before", P2P_STATE_REPLICATED, &self->before));
+    P2P_TRY(p2p_state_scalar(m, "watched", P2P_STATE_REPLICATED, &self->rounds));
+    return p2p_state_vector(m, "previous-step", P2P_STATE_REPLICATED, 0, &self->previous);
 }
 
 double
-p2pi_step_guard_size(const p2pi_step_guard *self, const p2p_context *m)
+p2pi_step_guard_size(const p2pi_step_guard *self, const p2p_method_context *m)
 {
     return m->step * exp2(-self->halvings);
 }
@@ -57,7 +57,7 @@ oscillates(p2pi_step_guard *self, p2p_view step, double least)
  * missed. Test: a_root_halves_only_with_the_other_roots.
  */
 bool
-p2pi_step_guard_watch(p2pi_step_guard *self, p2p_context *m, p2p_view step, bool corrected)
+p2pi_step_guard_watch(p2pi_step_guard *self, p2p_method_context *m, p2p_view step, bool corrected)
 {
     const bool is_late = self->rounds++ < m->round;
 
@@ -65,7 +65,7 @@ p2pi_step_guard_watch(p2pi_step_guard *self, p2p_context *m, p2p_view step, bool
         !oscillates(self, step, corrected && !is_late ? INFINITY : STEP_MIN * p2p_vec_norm2(p2p_view_of(m->x))))
         return false;
     if (self->halvings++ == 0 && m->setting->rank == 0)
-        p2p_warn(m, "method \"%s\": the model oscillates in round %u, so the nodes reduce the step size",
-                 m->setting->method, (unsigned)m->round);
+        p2p_method_warn(m, "method \"%s\": the model oscillates in round %u, so the nodes reduce the step size",
+                        m->setting->method, (unsigned)m->round);
     return true;
 }

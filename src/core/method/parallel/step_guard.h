@@ -9,7 +9,7 @@
 #ifndef P2PI_STEP_GUARD_H
 #define P2PI_STEP_GUARD_H
 
-#include <p2popt/method.h>
+#include <p2popt/unstable/method.h>
 
 #include <stdbool.h>
 
@@ -22,15 +22,15 @@ typedef struct {
     double rounds;    /* that this root has watched */
 } p2pi_step_guard;
 
-p2p_status p2pi_step_guard_start(p2pi_step_guard *self, p2p_context *m);
+p2p_status p2pi_step_guard_start(p2pi_step_guard *self, p2p_method_context *m);
 /** Returns the step size for this round. */
-double p2pi_step_guard_size(const p2pi_step_guard *self, const p2p_context *m);
+double p2pi_step_guard_size(const p2pi_step_guard *self, const p2p_method_context *m);
 /**
  * Call this once in each round. Returns true if it halves the step size.
  *
  * @param step      change of the model without momentum.
  * @param corrected the other roots have changed the model of this root in this round.
  */
-bool p2pi_step_guard_watch(p2pi_step_guard *self, p2p_context *m, p2p_view step, bool corrected);
+bool p2pi_step_guard_watch(p2pi_step_guard *self, p2p_method_context *m, p2p_view step, bool corrected);
 
 #endif

@@ -14,7 +14,7 @@
 
 /* With a delay, a quadratic needs step L < 1 instead of 2. Rates: Stich, Karimireddy, arXiv:1909.05350. */
 static double
-choose_for_delay(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
+choose_for_delay(void *instance, const p2p_run_info *at, const p2p_compressor_constants *c)
 {
     (void)at, (void)c;
     return ((p2pi_compose *)instance)->delay ? 0.5 : 1;
@@ -28,13 +28,14 @@ static const p2p_option sgd_options[] = {
 };
 
 P2PI_ROW(sgd, p2pi_compose, "sgd", "data-parallel stochastic gradient descent", "-", sgd_options,
-         P2P_METHOD_EXACT_IF_LOSSLESS, "auto", P2PI_AVERAGE(P2P_ERROR_IF_BIASED), .choose = choose_for_delay);
+         P2P_METHOD_EXACT_IF_LOSSLESS, "auto", P2PI_AVERAGE(P2P_MEMORY_ERROR_FEEDBACK_IF_BIASED),
+         .choose = choose_for_delay);
 
 static const p2p_option heavy_ball_options[] = { COMMON("auto", "heavy-ball", "identity"), P2PI_DOWN("none"), P2PI_EF,
                                                  P2PI_END };
 
 P2PI_ROW(heavy_ball, p2pi_compose, "heavy-ball", "sgd with Polyak momentum", "Polyak 1964", heavy_ball_options,
-         P2P_METHOD_EXACT_IF_LOSSLESS, "auto", P2PI_AVERAGE(P2P_ERROR_IF_BIASED));
+         P2P_METHOD_EXACT_IF_LOSSLESS, "auto", P2PI_AVERAGE(P2P_MEMORY_ERROR_FEEDBACK_IF_BIASED));
 ROW(adam, "adam", "Adam on the mean gradient", "arXiv:1412.6980", "auto", "adam", "identity", "none");
 ROW(amsgrad, "amsgrad", "adam with the running maximum of the second moment", "ICLR 2018", "1e-3", "amsgrad",
     "identity", "none");
@@ -49,11 +50,11 @@ ROW(clan, "clan", "lans with compression and error feedback in both directions",
     "sign", "same");
 
 static double
-choose_nesterov(void *instance, const p2p_setting *at, const p2p_compressor_constants *c)
+choose_nesterov(void *instance, const p2p_run_info *at, const p2p_compressor_constants *c)
 {
     p2pi_compose *self = instance;
     const bool compresses = (p2p_spec_traits("compressor", self->up_spec.s) & P2P_SPEC_COMPRESSES) != 0;
-    const bool lossless = (c->traits & P2P_LOSSLESS) && !compresses && p2pi_down_is_exact(self);
+    const bool lossless = (c->traits & P2P_COMPRESSOR_LOSSLESS) && !compresses && p2pi_down_is_exact(self);
     const bool exact = lossless && at->batch == 0 && !at->robust;
 
     return p2pi_optimiser_auto_beta(&self->optimiser_options, at, exact && p2p_is_auto(self->common.step));
@@ -70,7 +71,8 @@ static const p2p_option nesterov_options[] = { P2PI_LR("auto"),
                                                P2PI_END };
 
 P2PI_ROW(nesterov, p2pi_compose, "nesterov", "sgd with Nesterov momentum", "Nesterov 1983", nesterov_options,
-         P2P_METHOD_EXACT_IF_LOSSLESS, "auto", P2PI_AVERAGE(P2P_ERROR_IF_BIASED), .choose = choose_nesterov);
+         P2P_METHOD_EXACT_IF_LOSSLESS, "auto", P2PI_AVERAGE(P2P_MEMORY_ERROR_FEEDBACK_IF_BIASED),
+         .choose = choose_nesterov);
 
 /* ---- over an all-reduce */
 

@@ -8,9 +8,9 @@
 #include <math.h>
 
 p2p_status
-p2pi_inverse_init(p2pi_inverse_hessian *self, p2p_context *m, size_t columns, size_t pairs)
+p2pi_inverse_init(p2pi_inverse_hessian *self, p2p_method_context *m, size_t columns, size_t pairs)
 {
-    if ((self->head = p2p_alloc_state(m, "model", sizeof *self->head)) == NULL)
+    if ((self->head = p2p_state_bytes(m, "model", sizeof *self->head)) == NULL)
         return P2P_ENOMEM;
     self->pairs = (p2pi_lbfgs_pairs){ .head = &self->head->pairs, .capacity = pairs };
     P2P_TRY(p2pi_doubles_new(m, "model.columns", columns, &self->columns));

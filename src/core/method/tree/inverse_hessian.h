@@ -23,7 +23,7 @@ typedef struct {
 } p2pi_inverse_hessian;
 
 /** P2P_ENOMEM. */
-p2p_status p2pi_inverse_init(p2pi_inverse_hessian *self, p2p_context *m, size_t columns, size_t pairs);
+p2p_status p2pi_inverse_init(p2pi_inverse_hessian *self, p2p_method_context *m, size_t columns, size_t pairs);
 /** Begin with this sketch, and without pairs. */
 void p2pi_inverse_reset(p2pi_inverse_hessian *self, p2pi_hessian_sketch *sketch);
 /** Add a pair, if its curvature is positive. s is overwritten. */

@@ -13,9 +13,9 @@ enum { FIRST_RADIUS = 4 }; /* relative to |x| */
 enum { FRAMING = 2 * 25 }; /* header bytes of the two messages on an edge in one round trip */
 
 p2p_status
-p2pi_root_init(p2pi_tree_root *self, p2p_context *m, size_t columns, size_t pairs)
+p2pi_root_init(p2pi_tree_root *self, p2p_method_context *m, size_t columns, size_t pairs)
 {
-    if ((self->head = p2p_alloc_state(m, "root", sizeof *self->head)) == NULL)
+    if ((self->head = p2p_state_bytes(m, "root", sizeof *self->head)) == NULL)
         return P2P_ENOMEM;
     P2P_TRY(p2pi_doubles_new(m, "root.gradient", 1, &self->gradient));
     return p2pi_inverse_init(&self->inverse, m, columns, pairs);

@@ -39,7 +39,7 @@ typedef struct {
 } p2pi_spacings;
 
 /** P2P_ENOMEM. */
-p2p_status p2pi_root_init(p2pi_tree_root *self, p2p_context *m, size_t columns, size_t pairs);
+p2p_status p2pi_root_init(p2pi_tree_root *self, p2p_method_context *m, size_t columns, size_t pairs);
 /** Reset the root. The next round trip must carry a sketch and a finite rise. `point` is |b|. */
 void p2pi_root_restart(p2pi_tree_root *self, size_t nodes, double point);
 /**

@@ -1,6 +1,6 @@
 /*
  * State transfer of the model from which a node starts, together with the "kept data": non-trainable data that the
- * application attaches with p2p_node_keep. Applications may initialise their models differently, and a joining node
+ * application attaches with p2p_node_set_app_state. Applications may initialise their models differently, and a joining node
  * needs the progress that the others have made. PROTOCOL.md: "Start-up" and "Failure and rejoin".
  *
  * If the initial points x_0 differ at start-up, each node copies the model of its parent in the spanning tree. A
@@ -23,8 +23,8 @@
 
 typedef struct p2pi_model_transfer p2pi_model_transfer;
 
-/** common_kept: treat the kept data as part of x_0, so that they are also made equal at start-up. */
-p2pi_model_transfer *p2pi_model_transfer_new(const p2pi_node_state *node, p2pi_outbox *outbox, bool common_kept);
+/** common_app_state: treat the kept data as part of x_0, so that they are also made equal at start-up. */
+p2pi_model_transfer *p2pi_model_transfer_new(const p2pi_node_state *node, p2pi_outbox *outbox, bool common_app_state);
 void p2pi_model_transfer_free(p2pi_model_transfer *self);
 
 /** Returns a buffer for the caller to fill with the local x_0. Its data pointer is NULL if allocation fails. */

@@ -45,7 +45,7 @@ add_written_compressor(p2pi_hello *hello, const p2pi_description *v)
 static p2p_status
 add_compressor(p2pi_hello *hello, const p2pi_node_state *node, p2p_problem *problem)
 {
-    p2p_shape shape = { node->dim, node->type, p2p_swarm_size(node->swarm) };
+    p2p_vector_shape shape = { node->dim, node->type, p2p_swarm_size(node->swarm) };
     char given[P2PI_SPEC_MAX];
     p2p_compressor *compressor;
     p2p_status st;
@@ -92,7 +92,7 @@ add_user_problem(p2pi_hello *hello, const p2p_problem *problem)
 
     P2P_TRY(p2pi_hello_add(hello, "problem", "%s%s%s", p2p_problem_spec(problem),
                            flags & P2P_PROBLEM_GAME ? ", a game" : "",
-                           flags & P2P_PROBLEM_NETWORK ? ", a network" : ""));
+                           flags & P2P_PROBLEM_NEURAL_NETWORK ? ", a network" : ""));
     p2pi_problem_set_summary(problem, &set);
     return p2pi_hello_add(hello, "set or regulariser", "%s", set.s);
 }
@@ -231,7 +231,7 @@ add_fixed(p2pi_hello *hello, const p2pi_node_state *node, p2p_problem *problem)
 }
 
 /*
- * Add the layer layout of a user-defined problem, along with P2P_PROBLEM_UPDATES, which affects the automatic
+ * Add the layer layout of a user-defined problem, along with P2P_PROBLEM_PSEUDO_GRADIENT, which affects the automatic
  * parameters. For a built-in problem, the spec implies the layers.
  */
 static p2p_status
@@ -248,7 +248,7 @@ add_layers(p2pi_hello *hello, const p2p_problem *problem)
     }
     return p2pi_hello_add(hello, "model", "%zu layers%s, hash of their shapes and flags %016llx",
                           problem->layer_count,
-                          p2p_problem_flags(problem) & P2P_PROBLEM_UPDATES ? " updated in place" : "", hash);
+                          p2p_problem_flags(problem) & P2P_PROBLEM_PSEUDO_GRADIENT ? " updated in place" : "", hash);
 }
 
 /* The applications' optimisers must agree on whether they keep second moments, because these need extra messages. */
@@ -258,7 +258,7 @@ add_optimiser(p2pi_hello *hello, const p2pi_description *v, const p2p_problem *p
     if (!p2pi_plan_uses_optimiser(v, problem))
         return P2P_OK;
     return p2pi_hello_add(hello, "optimiser", "%s second moments",
-                          problem->optimiser.squares.data != NULL ? "with" : "without");
+                          problem->optimiser.second_moments.data != NULL ? "with" : "without");
 }
 
 /*

@@ -18,7 +18,7 @@
 #include "core/swarm/max_byzantine.h"
 
 #include <p2popt/internal/swarm_details.h>
-#include <p2popt/oracle.h>
+#include <p2popt/unstable/oracle.h>
 
 static const double row_margin = 1.25; /* tolerated ratio between the actual and the configured row count */
 enum { LISTED_SITES = 24 };            /* weights that fit into one line of the log */

@@ -69,7 +69,7 @@ void p2pi_health_record_refusal(p2pi_health_record *self, uint32_t sender, const
  * Returns true if the node must stop: the enquiry has P2PI_FLAG_STOP, and comes from the key of this node.
  */
 bool p2pi_health_record_enquiry(p2pi_health_record *self, const p2pi_header *header);
-/** As p2pi_health_record_report, but passes a converged model in continuous mode to on_check. */
+/** As p2pi_health_record_report, but passes a converged model in continuous mode to on_model. */
 void p2pi_health_record_check(p2pi_health_record *self, p2p_report *report);
 
 #endif

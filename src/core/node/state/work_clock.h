@@ -5,7 +5,7 @@
 #ifndef P2PI_WORK_CLOCK_H
 #define P2PI_WORK_CLOCK_H
 
-#include <p2popt/pace.h>
+#include <p2popt/unstable/method.h>
 
 #include <stdbool.h>
 

@@ -14,7 +14,7 @@
 
 #include <float.h>
 #include <math.h>
-#include <p2popt/method.h>
+#include <p2popt/unstable/method.h>
 
 /* ---- constants, chosen empirically */
 

@@ -84,7 +84,7 @@ typedef struct {
 
 /** Errors: P2P_EIO, P2P_EPARSE (with the file and the line or row), P2P_EINVAL, P2P_ENOMEM, those of the visitor. */
 typedef struct {
-    p2p_entry entry;             /* name and options */
+    p2p_component_info entry;    /* name and options */
     const char *const *suffixes; /* of file names, with the dot; ends with NULL */
     /** Visit all rows. NULL for tabular formats, which implement the functions below instead. */
     p2p_status (*read_rows)(const p2pi_input *input, p2pi_visit_row *visit, void *user);

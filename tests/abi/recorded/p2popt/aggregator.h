@@ -27,13 +27,13 @@ typedef struct {
 } p2p_aggregator_input;
 typedef struct {
     size_t size;
-    p2p_entry entry;
-    unsigned least_f, least;
+    p2p_component_info entry;
+    unsigned vectors_per_attacker, extra_vectors;
     const char *breakdown;
     size_t work_size;
     void (*apply)(const void *param, const p2p_aggregator_input *in, p2p_vec z);
-} p2p_aggregator_vt;
-P2P_API p2p_status p2p_aggregator_register(const p2p_aggregator_vt *table);
+} p2p_aggregator_definition;
+P2P_API p2p_status p2p_aggregator_register(const p2p_aggregator_definition *table);
 #ifdef __cplusplus
 }
 #endif

@@ -21,19 +21,19 @@ P2P_API p2p_status p2p_data_from_sparse(p2p_data **out, size_t rows, size_t feat
 P2P_API void p2p_data_destroy(p2p_data **self);
 P2P_API size_t p2p_data_rows(const p2p_data *self);
 P2P_API size_t p2p_data_features(const p2p_data *self);
-P2P_API p2p_status p2p_problem_new(p2p_problem **out, const char *spec, const p2p_data *data, p2p_dtype type,
-                                   size_t node, size_t nodes, uint64_t seed);
+P2P_API p2p_status p2p_problem_new_builtin(p2p_problem **out, const char *spec, const p2p_data *data, p2p_dtype type,
+                                           size_t node, size_t nodes, uint64_t seed);
 struct p2p_model;
 struct p2p_swarm;
-P2P_API p2p_status p2p_swarm_set_table(struct p2p_swarm *swarm, const char *file);
-typedef struct p2p_table_config {
+P2P_API p2p_status p2p_swarm_set_data_file(struct p2p_swarm *swarm, const char *file);
+typedef struct p2p_data_config {
     size_t size;
     const char *limits;
-    int allow_unmasked;
+    int allow_disclosure;
     int accept_findings;
-    const char *sent_log;
-    const struct p2p_model *start;
-} p2p_table_config;
+    const char *audit_log;
+    const struct p2p_model *initial_model;
+} p2p_data_config;
 #ifdef __cplusplus
 }
 #endif

@@ -3,9 +3,6 @@
 #include <p2popt.h>
 #include <p2popt/aggregator.h>
 #include <p2popt/compressor.h>
-#include <p2popt/method.h>
 #include <p2popt/option.h>
-#include <p2popt/oracle.h>
-#include <p2popt/pace.h>
 #include <p2popt/plugin.h>
 #endif

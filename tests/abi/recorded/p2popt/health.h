@@ -16,19 +16,19 @@ typedef enum {
     P2P_NEIGHBOUR_EMPTY,
     P2P_NEIGHBOUR_STANDBY
 } p2p_neighbour_state;
-enum { P2P_WHY_MAX = 200 };
+enum { P2P_NEIGHBOUR_REASON_MAX = 200 };
 typedef struct p2p_neighbour {
     size_t size;
     uint32_t rank;
     p2p_neighbour_state state;
     uint32_t since_round;
     double seconds;
-    char why[P2P_WHY_MAX];
-    uint64_t bytes_out, bytes_in;
+    char reason[P2P_NEIGHBOUR_REASON_MAX];
+    uint64_t bytes_sent, bytes_received;
     double rate_out, rate_in;
     uint64_t resyncs;
-    uint64_t bad;
-    double deadline;
+    uint64_t invalid_messages;
+    double timeout;
     uint64_t exchanges;
 } p2p_neighbour;
 typedef struct p2p_health {
@@ -43,19 +43,19 @@ typedef struct p2p_health {
     double decode;
     double wait;
     double consensus;
-    double residual;
-    double value;
-    uint32_t value_round;
+    double optimality;
+    double local_objective;
+    uint32_t objective_round;
     uint64_t bits_sent;
-    uint64_t bytes_out, bytes_in;
+    uint64_t bytes_sent, bytes_received;
     uint64_t refusals;
-    uint64_t bad;
+    uint64_t invalid_messages;
     uint64_t resyncs;
     double accuracy, validation_value, validation_accuracy;
     double busy;
     uint64_t local_steps;
     p2p_waiting waiting;
-    size_t reached;
+    size_t reachable;
     double check_age;
     double checkpoint_age;
     double model_age;

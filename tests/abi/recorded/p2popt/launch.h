@@ -16,10 +16,10 @@ typedef struct {
     p2p_identity identity;
     int listen_fd;
 } p2p_launch;
-P2P_API p2p_status p2p_swarm_launched(p2p_swarm *swarm, p2p_launch *launch);
+P2P_API p2p_status p2p_swarm_bootstrap(p2p_swarm *swarm, p2p_launch *launch);
 typedef p2p_status p2p_gather_fn(void *user, const void *own, size_t length, void *all);
-P2P_API p2p_status p2p_swarm_gather(p2p_swarm *swarm, size_t rank, size_t nodes, p2p_gather_fn *gather,
-                                    p2p_launch *launch);
+P2P_API p2p_status p2p_swarm_bootstrap_allgather(p2p_swarm *swarm, size_t rank, size_t nodes, p2p_gather_fn *gather,
+                                                 p2p_launch *launch);
 #ifdef __cplusplus
 }
 #endif

@@ -41,7 +41,7 @@ typedef struct {
     const size_t *classes;
     const double *probabilities;
     size_t labelled;
-    size_t foreign;
+    size_t unknown_labels;
     double accuracy, auc, rmse, r2;
 } p2p_prediction;
 P2P_API p2p_status p2p_model_read_rows(const p2p_model *self, const char *path, p2p_data **out);

@@ -1,6 +1,6 @@
 #ifndef P2POPT_NODE_H
 #define P2POPT_NODE_H
-#include <p2popt/own_optimiser.h>
+#include <p2popt/loop.h>
 #include <p2popt/problem.h>
 #include <p2popt/status.h>
 #include <p2popt/swarm.h>
@@ -12,14 +12,6 @@
 extern "C" {
 #endif
 typedef struct p2p_node p2p_node;
-typedef struct {
-    char public_key[41];
-    char secret_key[41];
-} p2p_identity;
-P2P_API p2p_status p2p_identity_read(p2p_identity *out, const char *path);
-P2P_API p2p_status p2p_identity_new(p2p_identity *out);
-P2P_API p2p_status p2p_swarm_add_identity(p2p_swarm *swarm, const char *endpoint, const p2p_identity *identity);
-P2P_API void p2p_identity_clear(p2p_identity *self);
 typedef enum {
     P2P_END_NONE = 0,
     P2P_END_ROUNDS,
@@ -47,21 +39,8 @@ typedef struct {
     p2p_view x;
     p2p_end end;
     p2p_error error;
-    uint32_t draw;
+    uint32_t batch_index;
 } p2p_event;
-typedef struct {
-    size_t size;
-    p2p_vec x;
-    p2p_vec g;
-    const p2p_layer *layers;
-    size_t layer_count;
-    double smoothness, convexity;
-    int game;
-    int common_kept;
-    const char *set;
-    const double *lower, *upper;
-    const p2p_optimiser *optimiser;
-} p2p_own_loop;
 #define P2P_STILL_ABSENT UINT32_MAX
 typedef struct {
     uint32_t rank;
@@ -82,17 +61,17 @@ typedef struct {
     p2p_view x;
     uint64_t vectors_sent;
     uint64_t bits_sent;
-    uint64_t bytes_out, bytes_in;
+    uint64_t bytes_sent, bytes_received;
     size_t neighbours, absent;
-    double residual;
+    double optimality;
     double seconds;
     p2p_end end;
     const char *parameters;
     double bits_nominal;
     uint32_t resumed;
     double compute, encode, decode;
-    double value;
-    size_t checked;
+    double local_objective;
+    size_t included;
     double objective;
     const p2p_absence *absences;
     size_t absence_count;
@@ -113,13 +92,11 @@ typedef struct {
 } p2p_report;
 typedef void p2p_report_fn(void *user, const p2p_report *report);
 typedef void p2p_round_fn(void *user, uint32_t round);
-enum { P2P_LOG_ERROR, P2P_LOG_WARNING, P2P_LOG_NOTICE, P2P_LOG_DEBUG };
-typedef void p2p_log_fn(void *user, int level, size_t rank, const char *line);
 typedef void p2p_withdraw_fn(void *user, const char *error);
 typedef char *p2p_ask_fn(void *user);
 struct p2p_health;
 struct p2p_neighbour;
-struct p2p_table_config;
+struct p2p_data_config;
 struct p2p_node_details;
 typedef void p2p_health_fn(void *user, const struct p2p_health *health, const struct p2p_neighbour *neighbours);
 typedef enum {
@@ -143,43 +120,43 @@ typedef struct {
     p2p_log_fn *on_log;
     void *user;
     p2p_ask_fn *on_ask;
-    int values;
+    int report_objective;
     p2p_round_fn *on_round;
     size_t threads;
-    const p2p_own_loop *own;
+    const p2p_loop_config *loop;
     int background;
     p2p_health_fn *on_health;
     p2p_problem *validation;
-    p2p_report_fn *on_check;
+    p2p_report_fn *on_model;
     const char *state_folder;
     int allow_missing;
     p2p_withdraw_fn *on_withdraw;
-    const struct p2p_table_config *table;
+    const struct p2p_data_config *data;
     const struct p2p_node_details *details;
 } p2p_node_config;
 P2P_API p2p_status p2p_node_new(p2p_node **out, const p2p_node_config *config);
-P2P_API p2p_status p2p_node_open(p2p_node **out, const char *swarm_file, const char *key_file, p2p_vec x);
+P2P_API p2p_status p2p_node_new_from_files(p2p_node **out, const char *swarm_file, const char *key_file, p2p_vec x);
 P2P_API p2p_status p2p_node_run(p2p_node *self);
 P2P_API p2p_status p2p_node_step(p2p_node *self, p2p_event *event);
 P2P_API int p2p_node_fd(p2p_node *self);
 P2P_API p2p_status p2p_node_next(p2p_node *self, double seconds, p2p_event *event);
 #define P2P_ALL_LAYERS SIZE_MAX
-P2P_API p2p_status p2p_node_layer(p2p_node *self, size_t layer);
+P2P_API p2p_status p2p_node_submit_layer(p2p_node *self, size_t layer);
 P2P_API void p2p_node_stop(p2p_node *self);
-P2P_API p2p_status p2p_node_finish(p2p_node *self);
+P2P_API p2p_status p2p_node_finish_training(p2p_node *self);
 typedef enum {
     P2P_LEAVE_FOR_GOOD,
     P2P_LEAVE_TO_REJOIN
 } p2p_leaving;
 P2P_API void p2p_node_leave(p2p_node *self, p2p_leaving how);
-P2P_API p2p_status p2p_node_save(p2p_node *self, const char *path);
-P2P_API p2p_status p2p_node_read(p2p_node *self, p2p_vec x, uint32_t *round);
-P2P_API p2p_status p2p_node_keep(p2p_node *self, const void *bytes, size_t length);
-P2P_API size_t p2p_node_kept(p2p_node *self, void *bytes, size_t capacity);
+P2P_API p2p_status p2p_node_checkpoint(p2p_node *self, const char *path);
+P2P_API p2p_status p2p_node_copy_iterate(p2p_node *self, p2p_vec x, uint32_t *round);
+P2P_API p2p_status p2p_node_set_app_state(p2p_node *self, const void *bytes, size_t length);
+P2P_API size_t p2p_node_get_app_state(p2p_node *self, void *bytes, size_t capacity);
 enum { P2P_MEAN_MAX = 4096 };
 P2P_API p2p_status p2p_node_mean(p2p_node *self, double *values, size_t count);
 P2P_API p2p_status p2p_node_wait_mean(p2p_node *self, double *values, size_t count, double seconds);
-P2P_API p2p_status p2p_node_admit(p2p_node *self, p2p_swarm *swarm);
+P2P_API p2p_status p2p_node_update_members(p2p_node *self, p2p_swarm *swarm);
 P2P_API p2p_view p2p_node_solution(const p2p_node *self);
 P2P_API p2p_end p2p_node_end(const p2p_node *self);
 P2P_API p2p_status p2p_node_verdict(const p2p_node *self, p2p_verdict *out);

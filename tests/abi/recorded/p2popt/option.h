@@ -55,7 +55,7 @@ typedef struct {
     const char *source;
     const p2p_option *options;
     size_t param_size;
-} p2p_entry;
+} p2p_component_info;
 P2P_API size_t p2p_count_of(p2p_count count, size_t dim);
 #ifdef __cplusplus
 }

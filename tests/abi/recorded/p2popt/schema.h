@@ -9,7 +9,7 @@ typedef struct {
     size_t level_count;
     const char *const *levels;
     double mean;
-    double offset, spread;
+    double offset, scale;
 } p2p_column;
 typedef enum { P2P_SCALE_NONE, P2P_SCALE_STANDARD, P2P_SCALE_RANGE } p2p_scale;
 typedef enum { P2P_MISSING_ERROR, P2P_MISSING_MEAN, P2P_MISSING_DROP } p2p_missing;

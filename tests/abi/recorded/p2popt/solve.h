@@ -1,11 +1,13 @@
 #ifndef P2POPT_SOLVE_H
 #define P2POPT_SOLVE_H
-#include <p2popt/node.h>
+#include <p2popt/layer.h>
+#include <p2popt/status.h>
+#include <p2popt/verdict.h>
 #ifdef __cplusplus
 extern "C" {
 #endif
 typedef p2p_status p2p_gradient_fn(void *user, size_t rank, const double *x, double *g);
-typedef p2p_status p2p_value_fn(void *user, size_t rank, const double *x, double *value);
+typedef p2p_status p2p_objective_fn(void *user, size_t rank, const double *x, double *value);
 typedef int p2p_progress_fn(void *user, const double *x, const p2p_verdict *progress);
 struct p2p_solve_details;
 typedef struct {
@@ -15,16 +17,16 @@ typedef struct {
     void *user;
     const double *lower, *upper;
     const char *set;
-    int game;
+    p2p_problem_kind kind;
     const char *settings;
     p2p_log_fn *on_log;
     const volatile int *cancel;
-    p2p_value_fn *value;
+    p2p_objective_fn *objective;
     const p2p_layer *layers;
     size_t layer_count;
     p2p_progress_fn *on_progress;
     struct p2p_solve_details *details;
-    double convexity;
+    double strong_convexity;
 } p2p_solve_config;
 P2P_API p2p_status p2p_solve(const p2p_solve_config *problem, const char *swarm_file, const char *key_file, double *x,
                              p2p_verdict *verdict);

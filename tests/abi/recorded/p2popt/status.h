@@ -1,5 +1,6 @@
 #ifndef P2POPT_STATUS_H
 #define P2POPT_STATUS_H
+#include <stddef.h>
 #if defined(__GNUC__)
 #define P2P_API __attribute__((visibility("default")))
 #define P2P_PRINTF(fmt, args) __attribute__((format(printf, fmt, args)))
@@ -41,6 +42,8 @@ P2P_API p2p_status p2p_fail(p2p_status status, const char *format, ...) P2P_PRIN
         if (p2p_tried_ != P2P_OK)                                                                                    \
             return p2p_tried_;                                                                                       \
     } while (0)
+enum { P2P_LOG_ERROR, P2P_LOG_WARNING, P2P_LOG_NOTICE, P2P_LOG_DEBUG };
+typedef void p2p_log_fn(void *user, int level, size_t rank, const char *line);
 #ifdef __cplusplus
 }
 #endif

@@ -19,6 +19,20 @@ P2P_API size_t p2p_swarm_size(const p2p_swarm *self);
 P2P_API p2p_status p2p_swarm_rank_of(const p2p_swarm *self, const char *public_key, size_t *rank);
 enum { P2P_NAME_MAX = 64 };
 P2P_API p2p_status p2p_swarm_topology(p2p_swarm *self, const p2p_topology **out);
+typedef struct {
+    char public_key[41];
+    char secret_key[41];
+} p2p_identity;
+P2P_API p2p_status p2p_identity_read(p2p_identity *out, const char *path);
+P2P_API p2p_status p2p_identity_new(p2p_identity *out);
+P2P_API p2p_status p2p_swarm_add_identity(p2p_swarm *swarm, const char *endpoint, const p2p_identity *identity);
+P2P_API void p2p_identity_clear(p2p_identity *self);
+typedef struct {
+    char name[P2P_NAME_MAX];
+    char endpoint[256];
+    char public_key[41];
+    char signing_key[41];
+} p2p_peer;
 #ifdef __cplusplus
 }
 #endif

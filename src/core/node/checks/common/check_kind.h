@@ -8,7 +8,7 @@
 #include "core/node/checks/common/check_message.h"
 #include "core/node/checks/common/checker.h"
 
-#include <p2popt/method.h>
+#include <p2popt/unstable/method.h>
 
 typedef struct {
     p2p_view x;            /* the iterate */

@@ -130,7 +130,7 @@ may_be_network(const p2pi_checker *self)
 
     for (size_t k = 1; is_constant && k < start.dim; k++)
         is_constant = p2p_vec_get(start, k) == p2p_vec_get(start, 0);
-    return (problem->flags & P2P_PROBLEM_NETWORK) ||
+    return (problem->flags & P2P_PROBLEM_NEURAL_NETWORK) ||
            (!is_constant && (problem->dim > TOY_DIM_MAX || problem->layer_count > 1));
 }
 
@@ -188,7 +188,7 @@ compute_gradient(p2pi_checker *self)
 static double
 compute_value(const p2pi_checker *self)
 {
-    if (!wants_value(self) || self->problem->user.value == NULL)
+    if (!wants_value(self) || self->problem->user.objective == NULL)
         return NAN;
     const double value = p2pi_own_value(self->problem, point_of(self));
 
@@ -234,7 +234,7 @@ p2p_view
 p2pi_checker_question(const p2pi_checker *self, uint32_t *draw)
 {
     if (self->sums.need == P2PI_NEEDS_NOTHING || !p2pi_check_asks_application(self))
-        return p2p_nothing;
+        return P2P_NO_VECTOR;
     *draw = draw_of(self);
     return point_of(self);
 }

@@ -70,7 +70,7 @@ p2pi_best_note_point(p2pi_checker *self)
     start_afresh(self);
     /* The first leg begins at the last checked point, which serves until every node has the next origin. */
     if (!self->s->attempts.has_lbfgs_restart && !self->lacks_start)
-        keep(self, p2p_view_of(self->point), p2p_nothing, true);
+        keep(self, p2p_view_of(self->point), P2P_NO_VECTOR, true);
 }
 
 /*

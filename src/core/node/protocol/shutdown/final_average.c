@@ -119,7 +119,7 @@ p2pi_final_average_receive(p2pi_machine *self)
         p2pi_edge_events_graph_changed(self);
     P2P_TRY(p2pi_edge_events_update_tree(self, self->final_check));
     P2P_TRY(p2pi_checker_hop(self->final_check, self->final_average.hops++, x, 0));
-    p2pi_checker_round(self->final_check, x, p2p_nothing, (p2p_conclusion){ 0 });
+    p2pi_checker_round(self->final_check, x, P2P_NO_VECTOR, (p2p_conclusion){ 0 });
     self->final_average.is_over = must_end(self);
     if (self->final_average.is_over || is_cut_off(self)) /* the result may have arrived already */
         return p2pi_checker_last_round(self->final_check, x);

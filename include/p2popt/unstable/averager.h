@@ -34,7 +34,7 @@ struct p2p_simulator;
 typedef struct {
     size_t size; /* sizeof(p2p_averager_config) */
     /**
-     * The swarm configuration, rank, key pair, socket and log callback. Leave `problem`, `own` and `checkpoint`
+     * The swarm configuration, rank, key pair, socket and log callback. Leave `problem`, `loop` and `checkpoint`
      * unset.
      */
     const p2p_node_config *node;
@@ -90,7 +90,7 @@ typedef enum {
      * Synchronise the application state with the leader, the node that has completed the most steps. Do this before
      * every step. It sends nothing while the nodes are in sync.
      */
-    P2P_TASK_SETTLE,
+    P2P_TASK_SYNC,
     P2P_TASK_STEP,      /* average the gradients */
     P2P_TASK_LAST_STEP, /* the same, and signal that this node would like to finish afterwards */
     P2P_TASK_GATHER,    /* exchange notes with all nodes that are also gathering, even outdated ones */
@@ -101,7 +101,7 @@ typedef enum {
  * Start a task without blocking. Complete it with p2p_averager_wait.
  *
  * @param note `length` bytes of application data, at most P2P_NOTE_MAX, which are copied. The note is sent to every
- *     node, so its cost grows with the swarm. Receivers read it with p2p_averager_note.
+ *     node, so its cost grows with the swarm. Receivers read it with p2p_averager_metadata.
  * @return P2P_OK; P2P_EINVAL if the note is too long, another task is in progress, or the node has left.
  */
 P2P_API p2p_status p2p_averager_begin(p2p_averager *self, p2p_averager_task task, const void *note, size_t length);
@@ -109,19 +109,19 @@ P2P_API p2p_status p2p_averager_begin(p2p_averager *self, p2p_averager_task task
 /** The events that p2p_averager_wait reports. */
 typedef enum {
     P2P_AVERAGER_DONE, /* the task is complete */
-    /** The step produced no mean, because this node's state is out of date. The next P2P_TASK_SETTLE replaces it. */
+    /** The step produced no mean, because this node's state is out of date. The next P2P_TASK_SYNC replaces it. */
     P2P_AVERAGER_OUTDATED,
-    P2P_AVERAGER_GIVE, /* another node needs the state: call p2p_averager_give, then wait again */
-    P2P_AVERAGER_TAKE, /* load the leader's state from p2p_averager_state, then wait again */
+    P2P_AVERAGER_GIVE, /* another node needs the state: call p2p_averager_set_state, then wait again */
+    P2P_AVERAGER_TAKE, /* load the leader's state from p2p_averager_get_state, then wait again */
     P2P_AVERAGER_ENDED /* the swarm was stopped, or has completed as many steps as `rounds` allows */
 } p2p_averager_event;
 
 /**
  * Wait for the next event of the current task. P2P_AVERAGER_GIVE and P2P_AVERAGER_TAKE occur only during
- * P2P_TASK_SETTLE and P2P_TASK_LEAVE.
+ * P2P_TASK_SYNC and P2P_TASK_LEAVE.
  *
  * @param seconds the timeout, from 0 to INFINITY.
- * @return P2P_OK if *event was set; P2P_ETIMEDOUT, after which you can call again if p2p_averager_look still reports
+ * @return P2P_OK if *event was set; P2P_ETIMEDOUT, after which you can call again if p2p_averager_get_progress still reports
  *     `is_busy`; P2P_EINVAL if no task is in progress. All other errors are fatal. They are those of p2p_node_run,
  *     P2P_EPROTO, and P2P_EREFUSED if the other nodes left before this one obtained their model.
  */
@@ -134,13 +134,13 @@ P2P_API p2p_status p2p_averager_wait(p2p_averager *self, double seconds, p2p_ave
  * @param bytes `length` bytes, borrowed until the next event or error.
  * @return P2P_OK; P2P_EINVAL if the state was not requested.
  */
-P2P_API p2p_status p2p_averager_give(p2p_averager *self, const void *bytes, size_t length);
+P2P_API p2p_status p2p_averager_set_state(p2p_averager *self, const void *bytes, size_t length);
 
 /**
  * Return the leader's state after P2P_AVERAGER_TAKE, or NULL at any other time. Its *length bytes belong to the
  * averager, and are valid until the next call of p2p_averager_wait.
  */
-P2P_API const void *p2p_averager_state(const p2p_averager *self, size_t *length);
+P2P_API const void *p2p_averager_get_state(const p2p_averager *self, size_t *length);
 
 /**
  * Get the mean gradient of a layer after a step. The result is bitwise identical at all nodes. Call this before
@@ -159,7 +159,7 @@ P2P_API p2p_status p2p_averager_get(p2p_averager *self, size_t layer, p2p_vec me
  * state. After P2P_TASK_LEAVE, they are those of the nodes that left with the same state. The *length bytes belong to
  * the averager and are valid until the next task.
  */
-P2P_API const void *p2p_averager_note(const p2p_averager *self, size_t rank, size_t *length);
+P2P_API const void *p2p_averager_metadata(const p2p_averager *self, size_t rank, size_t *length);
 
 /** The progress of an averager. */
 typedef struct {
@@ -167,7 +167,7 @@ typedef struct {
     uint64_t steps; /* number of steps applied to the state */
     int hops;       /* network hops that the gradients take in a step: 1 or 2 */
     int is_busy;    /* a task is in progress */
-    int is_settled; /* P2P_TASK_SETTLE would send nothing */
+    int is_settled; /* P2P_TASK_SYNC would send nothing */
     int is_last;    /* every participant of the latest step used P2P_TASK_LAST_STEP */
 } p2p_averager_progress;
 
@@ -175,7 +175,7 @@ typedef struct {
  * Return the progress of an averager. The result belongs to the averager and is valid until the next call. If self is
  * NULL, all members but `size` are 0.
  */
-P2P_API const p2p_averager_progress *p2p_averager_look(p2p_averager *self);
+P2P_API const p2p_averager_progress *p2p_averager_get_progress(p2p_averager *self);
 
 #ifdef __cplusplus
 }

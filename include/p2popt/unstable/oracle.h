@@ -8,8 +8,6 @@
 extern "C" {
 #endif
 
-/** Return the dimension of x, summed over all layers. */
-P2P_API size_t p2p_problem_dim(const p2p_problem *self);
 /** Return the number of local samples, or 0 if the problem is not a sum over samples. */
 P2P_API size_t p2p_problem_samples(const p2p_problem *self);
 /** Return the problem's P2P_PROBLEM_* flags. */

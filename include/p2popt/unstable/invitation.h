@@ -3,10 +3,9 @@
  * guest with a secret line of text called a ticket. Every site has its own key pair, and secret keys are never
  * transmitted. See p2popt-invite(1), and doc/SECURITY.md for the guarantees.
  */
-#ifndef P2POPT_MEETING_H
-#define P2POPT_MEETING_H
+#ifndef P2POPT_INVITATION_H
+#define P2POPT_INVITATION_H
 
-#include <p2popt/card.h>
 #include <p2popt/node.h>
 
 #ifdef __cplusplus
@@ -23,7 +22,7 @@ extern "C" {
  * status is an error. Leaving one of them NULL means yes.
  */
 typedef struct {
-    size_t size;                  /* sizeof(p2p_meeting) */
+    size_t size;                  /* sizeof(p2p_invitation_config) */
     const p2p_identity *identity; /* this site's key pair */
     const char *name;             /* this site's name; NULL: the host name */
     /**
@@ -67,7 +66,7 @@ typedef struct {
      * Decide whether a guest may join. The intended guest sees the same verification `code` in its log, unless
      * somebody else has used the ticket.
      */
-    p2p_status (*approve)(void *user, const p2p_card *guest, const char *code, int again);
+    p2p_status (*approve)(void *user, const p2p_peer *guest, const char *code, int again);
     /**
      * An optional callback that may change settings, such as the method, in a copy of the configuration. It is first
      * called before the tickets are issued, when the guests have no endpoints yet. It is called again once all guests
@@ -77,7 +76,7 @@ typedef struct {
 
     /** Output: this site's listening socket, or 0 if it has none. The caller owns it and can pass it to a node. */
     int listen_fd;
-} p2p_meeting;
+} p2p_invitation_config;
 
 /**
  * Invite guests to a new swarm, and wait until all of them have been approved and have agreed.
@@ -99,7 +98,8 @@ typedef struct {
  *     file that cannot be sent to the guests; P2P_EIO if the port or the relay fails; P2P_ETIMEDOUT; P2P_ENOMEM; or
  *     the error of a callback.
  */
-P2P_API p2p_status p2p_swarm_invite(p2p_swarm **out, const p2p_swarm *settings, size_t guests, p2p_meeting *meeting);
+P2P_API p2p_status p2p_swarm_invite(p2p_swarm **out, const p2p_swarm *settings, size_t guests,
+                                    p2p_invitation_config *meeting);
 
 /**
  * Join a swarm with a ticket, and wait until the swarm is complete. Use p2p_swarm_rank_of afterwards to find this
@@ -114,13 +114,13 @@ P2P_API p2p_status p2p_swarm_invite(p2p_swarm **out, const p2p_swarm *settings, 
  *     or the inviter declined; P2P_ETIMEDOUT if the inviter does not respond; P2P_EINVAL; P2P_EIO; P2P_EPROTO;
  *     P2P_ENOMEM; or the error of a callback.
  */
-P2P_API p2p_status p2p_swarm_join(p2p_swarm **out, const char *ticket, p2p_meeting *meeting);
+P2P_API p2p_status p2p_swarm_join(p2p_swarm **out, const char *ticket, p2p_invitation_config *meeting);
 
 /**
  * Invite one guest into an existing swarm with dynamic membership. The swarm may be running. The guest calls
  * p2p_swarm_join and takes the lowest vacant rank (seat).
  *
- * The guest's signed peer record is added to `swarm`, which you should then pass to p2p_node_admit, even after an
+ * The guest's signed peer record is added to `swarm`, which you should then pass to p2p_node_update_members, even after an
  * error. This kind of meeting ignores `journal`, `choose`, `agree` and `confirm`. It takes place at the first
  * available of `relay`, `host`, this site's relay, and its node's port plus 100.
  *
@@ -128,7 +128,24 @@ P2P_API p2p_status p2p_swarm_join(p2p_swarm **out, const char *ticket, p2p_meeti
  * @return as for p2p_swarm_invite; P2P_EREFUSED if the identity does not hold the admitting key; P2P_ENOSPC if no
  *     seat is vacant.
  */
-P2P_API p2p_status p2p_swarm_invite_into(p2p_swarm *swarm, p2p_meeting *meeting);
+P2P_API p2p_status p2p_swarm_invite_into(p2p_swarm *swarm, p2p_invitation_config *meeting);
+
+/* ---- dynamic membership. The `max-nodes` setting reserves a fixed number of ranks, or seats, of which the founding
+ * nodes occupy the first. Membership changes only through peer records that are signed with the admitting key, which
+ * belongs to node 0. You may change the membership of a configuration that is in use, because each node has its own
+ * copy of the records, and then pass the change to a node with p2p_node_update_members. If the configuration was read from
+ * FILE, the records are also saved in FILE.cards. See p2popt-membership(7).
+ */
+
+/**
+ * Remove a member from a swarm with dynamic membership.
+ *
+ * @param admitter the key pair that is authorised to admit members.
+ * @param seat the rank of the member to remove.
+ * @return P2P_OK; P2P_EREFUSED if `admitter` does not hold the admitting key; P2P_EINVAL if the seat is out of range,
+ *     empty or the admitter's own; P2P_EIO if the records cannot be saved; P2P_ENOMEM.
+ */
+P2P_API p2p_status p2p_swarm_remove_member(p2p_swarm *self, const p2p_identity *admitter, size_t seat);
 
 #ifdef __cplusplus
 }

@@ -9,8 +9,8 @@
  * also be an equality. The costs and sets must be convex. The method admm (Bastianello et al., arXiv:1901.09252)
  * solves these problems; see p2popt-coupled(7) for a complete program.
  */
-#ifndef P2POPT_LOCAL_H
-#define P2POPT_LOCAL_H
+#ifndef P2POPT_COUPLED_H
+#define P2POPT_COUPLED_H
 
 #include <p2popt/problem.h>
 
@@ -24,24 +24,24 @@ extern "C" {
  */
 typedef struct {
     size_t entry, node, source;
-} p2p_copy;
+} p2p_consensus_constraint;
 
 /**
  * One node's part of a coupled problem. Zero the struct, then set the members that you need.
  *
- * The first `budgets` entries of x are the node's use of each budget. They are followed by `shared` entries that all
+ * The first `budgets` entries of x are the node's use of each budget. They are followed by `shared_count` entries that all
  * neighbours can see, and the remaining entries are private. `budgets`, `equalities` and `width` must be the same at
  * all nodes.
  */
 typedef struct {
-    size_t size;            /* sizeof(p2p_local_vt) */
-    size_t dim;             /* number of entries in x */
-    size_t budgets;         /* number of budgets */
-    size_t equalities;      /* how many budgets, counting from the first, are equality constraints */
-    const double *share;    /* this node's part of each budget; NULL: zeros; INFINITY: no limit */
-    size_t shared;          /* number of shared entries, including the copies */
-    size_t width;           /* at least the largest `shared` of any node; 0: this node's `shared` */
-    const p2p_copy *copies; /* at most one for each pair of entry and node */
+    size_t size;                 /* sizeof(p2p_coupled_definition) */
+    size_t dim;                  /* number of entries in x */
+    size_t budgets;              /* number of budgets */
+    size_t equalities;           /* how many budgets, counting from the first, are equality constraints */
+    const double *budget_shares; /* this node's part of each budget; NULL: zeros; INFINITY: no limit */
+    size_t shared_count;         /* number of shared entries, including the copies */
+    size_t width;                /* at least the largest `shared_count` of any node; 0: this node's `shared_count` */
+    const p2p_consensus_constraint *copies; /* at most one for each pair of entry and node */
     size_t copy_count;
     /**
      * Store in x the minimiser of f_i(x) + sum_k w[k] (x[k] - t[k])^2 / 2 over X_i. All arrays have `dim` entries. On
@@ -56,22 +56,23 @@ typedef struct {
      * An alternative to `solve` that stores the gradient of f_i at x in g. The library then solves the subproblem
      * approximately, with 30 projected gradient steps per round.
      */
-    p2p_status (*grad)(void *user, const double *x, double *g);
-    double smoothness;     /* with `grad`: the Lipschitz constant of the gradient, which must be positive */
-    const double *lo, *hi; /* with `grad`: `dim` lower and upper bounds, possibly infinite; NULL: unbounded */
+    p2p_status (*gradient)(void *user, const double *x, double *g);
+    double smoothness; /* with `gradient`: the Lipschitz constant of the gradient, which must be positive */
+    const double *lower,
+        *upper; /* with `gradient`: `dim` lower and upper bounds, possibly infinite; NULL: unbounded */
     /**
      * The `warm_start_count` doubles that this node reported as `warm_start` in an earlier run, or NULL. The costs,
      * sets and shares may have changed since, but the dimensions, units and graph must be the same.
      */
     const double *warm_start;
     size_t warm_start_count;
-} p2p_local_vt;
+} p2p_coupled_definition;
 
 /**
  * Create one node's part of a coupled problem. Pass the result to p2p_node_new or p2p_swarm_run.
  *
  * By default, the node uses the method admm with a tolerance of 1e-6 on the relative residuals, which do not bound
- * the error. Events, reports, p2p_node_read and p2p_node_solution return the node's local x as `dim` doubles, and
+ * the error. Events, reports, p2p_node_copy_iterate and p2p_node_solution return the node's local x as `dim` doubles, and
  * reports also contain the prices (Lagrange multipliers) of the budgets. An infeasible budget makes all nodes fail
  * with P2P_EDIVERGED.
  *
@@ -82,7 +83,7 @@ typedef struct {
  * @param user passed to the callbacks.
  * @return P2P_OK; P2P_EINVAL if a member is invalid; P2P_ENOMEM.
  */
-P2P_API p2p_status p2p_problem_local(p2p_problem **out, const p2p_local_vt *table, void *user);
+P2P_API p2p_status p2p_problem_new_coupled(p2p_problem **out, const p2p_coupled_definition *table, void *user);
 
 #ifdef __cplusplus
 }
