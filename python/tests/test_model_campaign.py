@@ -111,8 +111,8 @@ def test_predictions_agree_with_scipy(seed, tmp_path):
     # `form` is either the short command line, FILE --label, or the value of the option `scale` in a full data spec.
     kind, form = rng.choice(["integer", "few", "far"]), rng.choice(["short", "short", "standard", "none"])
     dtype, batch, constraint = rng.choice(["f32", "f64"]), rng.choice([0, 8]), rng.choice([None] * 3 + list(SETS))
-    is_network, is_scaled = problem.startswith(("mlp", "rvfl")), form != "none"
-    if problem.startswith(("rvfl", "robust-ls")) or (is_network and not is_scaled):  # SciPy has no counterpart
+    is_neural_network, is_scaled = problem.startswith(("mlp", "rvfl")), form != "none"
+    if problem.startswith(("rvfl", "robust-ls")) or (is_neural_network and not is_scaled):  # SciPy has no counterpart
         constraint = None
     normal = rng.normal(size=(ROWS, 3))
     x = normal * SPREADS + MEANS
@@ -125,7 +125,7 @@ def test_predictions_agree_with_scipy(seed, tmp_path):
     command += f" --method acold:prox={constraint}" if constraint else ""
     run = tool(f"{command} --transport sim --quiet --report-every 0 --output out")
     context = f"{kind} labels, {command}"
-    if is_network and constraint:
+    if is_neural_network and constraint:
         assert run.returncode == 2 and "scale=none" in run.stderr, context
         return
     if problem == "robust-ls" and batch:
@@ -137,13 +137,13 @@ def test_predictions_agree_with_scipy(seed, tmp_path):
     scores = reference_scores(x, y, loss, penalty, SETS.get(constraint, (None, None)), is_scaled)
     if loss in CLASSES:
         expected = np.unique(labels)[scores.argmax(1) if loss is softmax else (scores[:, 0] > 0).astype(int)]
-        if is_network:
+        if is_neural_network:
             error, limit = np.mean(predicted != labels) - np.mean(expected != labels), 0.1
         else:
             error, limit = np.mean(predicted != expected), 0.05 if batch else 0.01
     else:
         expected = np.exp(scores[:, 0]) if loss is poisson else scores[:, 0]
-        if is_network:
+        if is_neural_network:
             error, limit = np.linalg.norm(predicted - y) / np.linalg.norm(expected - y), 1.1
         else:
             error, limit = np.sqrt(np.mean((predicted - expected) ** 2)) / y.std(), 0.05 if batch else 0.01

@@ -367,7 +367,7 @@ is_better(const p2p_comparison *self, const double *a, const double *b)
  * bounds. If only the bounds prevent this, the loser is marked as too_short.
  */
 static bool
-beats(p2p_comparison *self, size_t winner, size_t loser)
+keepalives(p2p_comparison *self, size_t winner, size_t loser)
 {
     const competitor *e = &self->entries[loser];
     const double *scores = self->entries[winner].scores;
@@ -404,10 +404,10 @@ conclude(p2p_comparison *self)
                                              .seeds = self->config.seeds,
                                              .first_seed = first_seed(self),
                                              .score = p2p_median_of(e->scores, self->config.seeds) };
-        if (beats(self, 0, i))
+        if (keepalives(self, 0, i))
             self->standings[i].verdict = P2P_WORSE;
         else
-            self->standings[i].verdict = beats(self, i, 0) ? P2P_BETTER : P2P_UNDECIDED;
+            self->standings[i].verdict = keepalives(self, i, 0) ? P2P_BETTER : P2P_UNDECIDED;
     }
 }
 

@@ -7,7 +7,7 @@
 #include "core/base/fail.h"
 #include "core/node/drive.h"
 #include "core/node/protocol/components.h"
-#include "core/swarm/description.h"
+#include "core/swarm/configuration.h"
 #include "core/transport/zmq/zmq_link.h"
 
 #include <arpa/inet.h>

@@ -20,14 +20,14 @@ require_same(const void *written, size_t written_len, const void *bytes, size_t 
 static void
 try_card(const uint8_t *bytes, size_t len)
 {
-    char text[P2PI_CARD_TEXT];
-    p2p_peer card;
+    char text[P2PI_PEER_RECORD_TEXT];
+    p2p_peer record;
 
-    if (p2pi_card_parse(&card, (const char *)bytes, len) != P2P_OK)
+    if (p2pi_peer_record_parse(&record, (const char *)bytes, len) != P2P_OK)
         return;
-    p2pi_card_format(&card, text);
+    p2pi_peer_record_format(&record, text);
     require_same(text, strlen(text), bytes, len);
-    if (!p2pi_text_is_printable(text) || strncmp(card.endpoint, "ipc", 3) == 0)
+    if (!p2pi_text_is_printable(text) || strncmp(record.endpoint, "ipc", 3) == 0)
         abort();
 }
 
@@ -45,7 +45,7 @@ try_signed_cards(const uint8_t *bytes, size_t len)
     for (size_t seat = 0; seat < NODES; seat++) {
         const uint32_t serial = p2pi_seats_serial(swarm, seat);
 
-        if (serial > (seat == 2 ? 2 : 0) || (serial == 1 && strcmp(swarm->cards[seat].card.name, "bonn") != 0) ||
+        if (serial > (seat == 2 ? 2 : 0) || (serial == 1 && strcmp(swarm->records[seat].record.name, "bonn") != 0) ||
             (serial == 2 && !p2pi_seats_is_empty(swarm, seat)))
             abort();
     }
@@ -65,7 +65,7 @@ try_knock(const uint8_t *bytes, size_t len)
 static void
 try_reply(const uint8_t *bytes, size_t len)
 {
-    p2p_peer cards[NODES];
+    p2p_peer records[NODES];
     p2pi_reply reply;
     char *text;
 
@@ -73,8 +73,8 @@ try_reply(const uint8_t *bytes, size_t len)
         return;
     if (reply.kind == P2PI_REPLY_REFUSAL && p2pi_refusal_reason((p2pi_admission)reply.number) == NULL)
         abort();
-    if (reply.nodes > NODES || p2pi_cards_parse(cards, reply.nodes, reply.text) != P2P_OK ||
-        (text = p2pi_cards_format(cards, reply.nodes)) == NULL)
+    if (reply.nodes > NODES || p2pi_peer_records_parse(records, reply.nodes, reply.text) != P2P_OK ||
+        (text = p2pi_peer_records_format(records, reply.nodes)) == NULL)
         return;
     require_same(text, strlen(text), reply.text.at, reply.text.len);
     free(text);

@@ -29,7 +29,7 @@ decode_state(const uint8_t *bytes, size_t len)
 {
     const uint32_t sum = p2pi_crc32(0, bytes, len);
     uint8_t *whole = malloc(len + sizeof sum);
-    p2pi_service_state state;
+    p2pi_continuous_state state;
     p2pi_arena *arena;
 
     if (whole == NULL || p2pi_arena_new(&arena) != P2P_OK)

@@ -12,7 +12,7 @@
  */
 #include "core/node/checks/preconditioning/check_precond.h"
 #include "core/node/protocol/components.h"
-#include "core/node/protocol/continuous/service.h"
+#include "core/node/protocol/continuous/continuous_mode.h"
 #include "core/node/protocol/shutdown/shutdown.h"
 #include "core/node/stepping.h"
 #include "failing_memory.h"
@@ -607,7 +607,7 @@ lose_cards(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *
     p2pi_header header;
 
     (void)user, (void)from, (void)to, (void)delay;
-    return p2pi_header_read(&header, packet->bytes, packet->len) != P2P_OK || header.kind != P2PI_CARDS;
+    return p2pi_header_read(&header, packet->bytes, packet->len) != P2P_OK || header.kind != P2PI_PEER_RECORDS;
 }
 
 /*
@@ -648,8 +648,8 @@ forge_model(size_t receivers, double size)
     const double x[FEATURES] = { size };
 
     for (size_t rank = 0; rank < receivers; rank++)
-        ck_assert(
-            p2pi_service_publish(machine_of(rank), (p2p_view){ x, FEATURES, P2P_F64 }, &sites.sites[rank].verdict));
+        ck_assert(p2pi_continuous_publish(machine_of(rank), (p2p_view){ x, FEATURES, P2P_F64 },
+                                          &sites.sites[rank].verdict));
 }
 
 /*

@@ -21,7 +21,7 @@ typedef enum { MEASURED, DECLARED, TREE, GAME, BUDGETS, COPIES, KINDS } problem_
 
 typedef struct {
     size_t rank;
-    bool is_game;
+    bool is_vi;
     uint32_t round; /* the latest that it has reached */
     double since;   /* time at which it did so, or at which the last node returned */
 } restart_site;
@@ -68,7 +68,7 @@ gradient(void *user, p2p_view x, const size_t *samples, size_t count, p2p_vec g)
     for (size_t k = 0; k < DIM; k++) {
         const double rotation = (k % 2 == 0 ? 0.3 : -0.3) * p2p_vec_get(x, k ^ 1);
 
-        p2p_vec_set(g, k, curvature(site, k) * (p2p_vec_get(x, k) - centre(site, k)) + site->is_game * rotation);
+        p2p_vec_set(g, k, curvature(site, k) * (p2p_vec_get(x, k) - centre(site, k)) + site->is_vi * rotation);
     }
     return P2P_OK;
 }
@@ -98,7 +98,7 @@ problem_of(void *user, size_t rank, p2p_problem **out)
     };
     p2p_problem_definition table = { .size = sizeof table, .layers = &layer, .layer_count = 1, .gradient = gradient };
 
-    *site = (restart_site){ .rank = rank, .is_game = self->kind == GAME };
+    *site = (restart_site){ .rank = rank, .is_vi = self->kind == GAME };
     if (self->kind >= BUDGETS)
         return p2p_problem_new_coupled(out, self->kind == BUDGETS ? &budgets : &copies, site);
     table.flags = self->kind == GAME ? P2P_PROBLEM_GAME : 0;

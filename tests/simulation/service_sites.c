@@ -270,7 +270,7 @@ service_add(service *self, size_t *seat)
     p2p_peer card;
 
     P2P_TRY(p2p_identity_new(&identity));
-    P2P_TRY(p2pi_card_make(&card, NULL, "nat", &identity));
+    P2P_TRY(p2pi_peer_record_make(&card, NULL, "nat", &identity));
     P2P_TRY(p2p_swarm_fill_seat(self->signer, &self->admitter, &card, seat));
     P2P_TRY(p2p_node_update_members(self->cluster.node[0], self->signer));
     P2P_TRY(service_kill(self, 1u << *seat, 0));

@@ -36,7 +36,7 @@ enum {
 enum { EXIT_REJECT = 3, NODES_MAX = 1000000, USERS_MAX = 100000000, TRIALS_MAX = 1000000, TRIALS = 100 };
 
 typedef struct {
-    const char *reference, *column, *description;
+    const char *reference, *column, *swarm_file;
     const char *given[4]; /* topology, data, shard, seed */
     const char *needless; /* name of a given option that --alternative does not use */
     double level;
@@ -95,7 +95,7 @@ make_swarm_keys(fit *f)
 {
     static const char *const keys[] = { "topology", "data", "shard", "seed" };
 
-    P2P_TRY(f->description != NULL ? p2p_swarm_read(&f->swarm, f->description) : p2p_swarm_new(&f->swarm));
+    P2P_TRY(f->swarm_file != NULL ? p2p_swarm_read(&f->swarm, f->swarm_file) : p2p_swarm_new(&f->swarm));
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
         if (f->given[i] != NULL)
             P2P_TRY(p2p_swarm_set(f->swarm, keys[i], f->given[i]));
@@ -154,7 +154,7 @@ run_test(fit *f)
 
     if (f->experiment.users > 0 || f->experiment.trials > 0)
         return command_usage_error(&gof_command, "--users and --trials need --alternative");
-    st = swarm_part_check(&f->part, f->description);
+    st = swarm_part_check(&f->part, f->swarm_file);
     if (st == P2P_OK)
         st = test(f, &v);
     if (st == P2P_OK)
@@ -261,7 +261,7 @@ take_input(fit *f, int opt)
         f->test.eps = command_number(self, "eps", optarg, 1e-9, 1);
         break;
     case OPTION_SWARM:
-        f->description = optarg;
+        f->swarm_file = optarg;
         break;
     case OPTION_NODES:
         f->nodes = command_integer(self, "nodes", optarg, 1, NODES_MAX);

@@ -194,13 +194,13 @@ count_secrets(const char *folder, char last[PATH_SIZE])
 }
 
 static const char *
-only_secret(const char *description)
+only_secret(const char *swarm_file)
 {
     static char path[PATH_SIZE];
-    const char *slash = strrchr(description, '/');
+    const char *slash = strrchr(swarm_file, '/');
     char folder[PATH_SIZE];
 
-    snprintf(folder, sizeof folder, "%.*s", slash != NULL ? (int)(slash + 1 - description) : 0, description);
+    snprintf(folder, sizeof folder, "%.*s", slash != NULL ? (int)(slash + 1 - swarm_file) : 0, swarm_file);
     size_t count = count_secrets(folder, path);
 
     if (count == 0)
@@ -209,16 +209,16 @@ only_secret(const char *description)
 }
 
 const char *
-certificate_find(const char *description)
+certificate_find(const char *swarm_file)
 {
     p2p_swarm *swarm;
 
-    if (p2p_swarm_read(&swarm, description) != P2P_OK)
+    if (p2p_swarm_read(&swarm, swarm_file) != P2P_OK)
         return NULL;
     const bool has_keys = p2p_swarm_size(swarm) > 0 && swarm_is_encrypted(swarm);
 
     p2p_swarm_destroy(&swarm);
-    return has_keys ? only_secret(description) : NULL;
+    return has_keys ? only_secret(swarm_file) : NULL;
 }
 
 p2p_text

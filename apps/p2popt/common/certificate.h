@@ -31,7 +31,7 @@ p2p_status certificate_rotate(const char *path, const char *name, const p2p_iden
  * For a configuration with public keys, returns the only *.cert_secret file in its folder or, failing that, in the
  * working directory. Otherwise returns NULL.
  */
-const char *certificate_find(const char *description);
+const char *certificate_find(const char *swarm_file);
 
 /** Returns the name of a site as a part of file names, which needs no quotes in a shell. Without a name: its rank. */
 p2p_text site_file_name(const p2p_swarm *swarm, size_t rank);

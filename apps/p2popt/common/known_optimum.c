@@ -104,7 +104,7 @@ has_one_solution(const p2p_objective *f)
     size_t count;
     p2p_problem *const *parts = p2p_objective_problems(f, &count);
 
-    if (local_objective_is_game(f))
+    if (local_objective_is_vi(f))
         return !(p2p_problem_flags(parts[0]) & P2P_PROBLEM_PROX);
     if (p2p_problem_flags(parts[0]) & P2P_PROBLEM_STRICTLY_CONVEX)
         return true;
@@ -161,7 +161,7 @@ solve_on_request(p2p_objective *f)
     const p2p_problem *first = local_objective_first(f);
     const unsigned unsuitable = P2P_PROBLEM_NONCONVEX | P2P_PROBLEM_NEURAL_NETWORK;
 
-    if (local_objective_is_game(f) ? !has_one_solution(f) : (p2p_problem_flags(first) & unsuitable) != 0)
+    if (local_objective_is_vi(f) ? !has_one_solution(f) : (p2p_problem_flags(first) & unsuitable) != 0)
         return p2p_fail(P2P_EINVAL,
                         "--optimum solve: problem \"%s\" may have several solutions: expected auto, none or a file",
                         p2p_problem_spec(first));

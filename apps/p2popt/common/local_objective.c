@@ -87,7 +87,7 @@ local_objective_first(const p2p_objective *self)
 }
 
 bool
-local_objective_is_game(const p2p_objective *self)
+local_objective_is_vi(const p2p_objective *self)
 {
     return (p2p_problem_flags(local_objective_first(self)) & P2P_PROBLEM_GAME) != 0;
 }
@@ -99,7 +99,7 @@ show_progress(void *objective, uint32_t iterations, double residual)
         progress_update(NAN, "step %u, residual %.1e", (unsigned)iterations, residual);
     else
         progress_update(NAN, "Newton step %u, %s %.1e", (unsigned)iterations + 1,
-                        local_objective_is_game(objective) ? "residual" : "|gradient|", residual);
+                        local_objective_is_vi(objective) ? "residual" : "|gradient|", residual);
     return P2P_OK;
 }
 

@@ -12,7 +12,7 @@ p2p_status local_objective_new(p2p_objective **out, const p2p_swarm *swarm, size
 
 /** The problem of one node of the mean. All nodes have its spec, flags and layers. */
 p2p_problem *local_objective_first(const p2p_objective *self);
-bool local_objective_is_game(const p2p_objective *self);
+bool local_objective_is_vi(const p2p_objective *self);
 
 /** As p2p_objective_solve, and shows the progress. Only the limits of the config count. */
 p2p_status local_objective_solve(p2p_objective *self, p2p_solver_config limits, double *x, p2p_solver_result *result);

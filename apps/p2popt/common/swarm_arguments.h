@@ -80,16 +80,16 @@ swarm_count_keys(const p2p_swarm *swarm)
  * NULL if this does not apply or fails.
  */
 static inline p2p_swarm *
-swarm_read_members(const p2p_swarm *swarm, const char *description)
+swarm_read_members(const p2p_swarm *swarm, const char *swarm_file)
 {
     p2p_swarm *present = NULL;
 
-    return swarm_has_seats(swarm) && p2p_swarm_read(&present, description) == P2P_OK ? present : NULL;
+    return swarm_has_seats(swarm) && p2p_swarm_read(&present, swarm_file) == P2P_OK ? present : NULL;
 }
 
 /** Returns true in continuous mode (rounds: unlimited). */
 static inline bool
-swarm_is_service(const p2p_swarm *swarm)
+swarm_is_continuous(const p2p_swarm *swarm)
 {
     return swarm != NULL && strcmp(p2p_swarm_get(swarm, "rounds"), "unlimited") == 0;
 }

@@ -52,12 +52,12 @@ swarm_part_fill(p2p_swarm *swarm, size_t nodes)
 }
 
 static p2p_status
-find_rank(swarm_part *self, const char *description)
+find_rank(swarm_part *self, const char *swarm_file)
 {
     p2p_identity identity;
     p2p_swarm *swarm;
     size_t rank;
-    p2p_status st = p2p_swarm_read(&swarm, description);
+    p2p_status st = p2p_swarm_read(&swarm, swarm_file);
 
     if (st == P2P_OK)
         st = certificate_read(self->certificate, &identity);
@@ -71,13 +71,13 @@ find_rank(swarm_part *self, const char *description)
 }
 
 p2p_status
-swarm_part_check(swarm_part *self, const char *description)
+swarm_part_check(swarm_part *self, const char *swarm_file)
 {
-    if (self->certificate == NULL && self->transport == NULL && description != NULL)
-        self->certificate = certificate_find(description);
-    if (self->rank < 0 && self->certificate != NULL && description != NULL)
-        P2P_TRY(find_rank(self, description));
-    if (self->rank >= 0 && description == NULL)
+    if (self->certificate == NULL && self->transport == NULL && swarm_file != NULL)
+        self->certificate = certificate_find(swarm_file);
+    if (self->rank < 0 && self->certificate != NULL && swarm_file != NULL)
+        P2P_TRY(find_rank(self, swarm_file));
+    if (self->rank >= 0 && swarm_file == NULL)
         return p2p_fail(P2P_EINVAL, "--rank %lld: requires --swarm FILE with the addresses of the other nodes",
                         self->rank);
     if (self->rank >= 0 && self->transport != NULL)

@@ -27,7 +27,7 @@ p2p_status swarm_part_count(const p2p_swarm *swarm, size_t *nodes);
 p2p_status swarm_part_fill(p2p_swarm *swarm, size_t nodes);
 
 /** Refuse an option that needs another option, or that would have no effect. A key file determines the rank. */
-p2p_status swarm_part_check(swarm_part *self, const char *description);
+p2p_status swarm_part_check(swarm_part *self, const char *swarm_file);
 
 /**
  * Run to the end. The config has the swarm and the callbacks; its user is that of problem_of, too.

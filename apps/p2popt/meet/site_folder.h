@@ -8,7 +8,7 @@
 
 typedef struct {
     const char *path;
-    char description[4096], certificate[4096], model[4096], control[4096], record[4096];
+    char swarm_file[4096], certificate[4096], model[4096], control[4096], record[4096];
     char journal[4096], new_certificate[4096]; /* of a meeting that has not ended */
 } site_folder;
 

@@ -158,7 +158,7 @@ resume(site_meeting *self)
                   self->cmd->name, self->folder.path);
     if (command_is_forced())
         terminal_line(stderr, "p2popt %s: for a new swarm, delete %s first", self->cmd->name,
-                      self->folder.description);
+                      self->folder.swarm_file);
 }
 
 void
@@ -251,7 +251,7 @@ write_folder(site_meeting *self, const p2p_swarm *swarm)
     self->run.allow_disclosure = self->node.site.allow_disclosure;
     P2P_TRY(site_folder_record(&self->folder, swarm, &self->run));
     P2P_TRY(certificate_write(self->folder.certificate, name_of(self), &self->identity, true));
-    return p2p_swarm_write(swarm, self->folder.description);
+    return p2p_swarm_write(swarm, self->folder.swarm_file);
 }
 
 /*
@@ -318,12 +318,12 @@ print_restart(site_meeting *self)
 static const char *
 remedy_of(const site_meeting *self)
 {
-    static char text[2 * sizeof self->folder.description + 256];
+    static char text[2 * sizeof self->folder.swarm_file + 256];
     const site_folder *folder = &self->folder;
 
     snprintf(text, sizeof text,
              "if a site never returns, the others must meet again: stop this command, delete %s, and %s",
-             folder->description,
+             folder->swarm_file,
              strcmp(self->cmd->name, "invite") == 0 ? "repeat the command with --force for new tickets"
                                                     : "join with --force and a new ticket");
     return text;
@@ -335,7 +335,7 @@ site_meeting_run_node(site_meeting *self)
     node_request *node = &self->node;
 
     node->remedy = remedy_of(self);
-    node->description = self->folder.description;
+    node->swarm_file = self->folder.swarm_file;
     node->certificate = self->folder.certificate;
     node->output = self->folder.path;
     if (node->control == NULL && control_socket_is_possible(self->folder.control))
@@ -355,6 +355,6 @@ site_meeting_print_use(const site_meeting *self)
     fprintf(stderr,
             "p2popt %s: the swarm has no data set, so your application must run this site's node: ", self->cmd->name);
     fprintf(stderr, "p2popt.Swarm.read(\"%s\", key=\"%s_secret\"), or p2p_node_new_from_files\n",
-            self->folder.description, self->folder.certificate);
+            self->folder.swarm_file, self->folder.certificate);
     return command_flush(self->cmd);
 }

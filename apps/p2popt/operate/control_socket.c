@@ -61,10 +61,10 @@ is_owner(int fd)
 static json_t *
 admit(const control_socket *self)
 {
-    const char *description = self->subject.description;
+    const char *swarm_file = self->subject.swarm_file;
     p2p_swarm *swarm = NULL;
-    p2p_status st = description != NULL ? p2p_swarm_read(&swarm, description)
-                                        : p2p_fail(P2P_ENOTSUP, "the keys of a launched swarm cannot change");
+    p2p_status st = swarm_file != NULL ? p2p_swarm_read(&swarm, swarm_file)
+                                       : p2p_fail(P2P_ENOTSUP, "the keys of a launched swarm cannot change");
     json_int_t keys, nodes;
 
     if (st == P2P_OK)
@@ -82,7 +82,7 @@ admit(const control_socket *self)
 static json_t *
 stop(const control_socket *self)
 {
-    json_t *answer = node_health_json(self->subject.node, self->subject.swarm, self->subject.description);
+    json_t *answer = node_health_json(self->subject.node, self->subject.swarm, self->subject.swarm_file);
 
     p2p_node_stop(self->subject.node);
     json_object_set_new(answer, "robust", json_boolean(self->subject.robust));
@@ -97,7 +97,7 @@ respond(const control_socket *self, const json_t *request)
     if (what != NULL && strcmp(what, "survey") == 0)
         p2p_node_survey(self->subject.node);
     if (what != NULL && (strcmp(what, "status") == 0 || strcmp(what, "survey") == 0))
-        return node_health_json(self->subject.node, self->subject.swarm, self->subject.description);
+        return node_health_json(self->subject.node, self->subject.swarm, self->subject.swarm_file);
     if (what != NULL && strcmp(what, "admit") == 0)
         return admit(self);
     if (what != NULL && strcmp(what, "stop") == 0)

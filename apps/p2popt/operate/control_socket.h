@@ -15,8 +15,8 @@ typedef struct control_socket control_socket;
 typedef struct {
     p2p_node *node;
     const p2p_swarm *swarm;
-    const char *description; /* path of the configuration file, for "admit" */
-    bool robust;             /* the aggregator tolerates Byzantine nodes, so "stop" ends only this node */
+    const char *swarm_file; /* path of the configuration file, for "admit" */
+    bool robust;            /* the aggregator tolerates Byzantine nodes, so "stop" ends only this node */
 } controlled_node;
 
 /**

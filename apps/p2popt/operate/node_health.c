@@ -171,9 +171,9 @@ health_json(p2p_node *node, const p2p_swarm *swarm)
 }
 
 json_t *
-node_health_json(p2p_node *node, const p2p_swarm *swarm, const char *description)
+node_health_json(p2p_node *node, const p2p_swarm *swarm, const char *swarm_file)
 {
-    p2p_swarm *present = swarm_read_members(swarm, description);
+    p2p_swarm *present = swarm_read_members(swarm, swarm_file);
     json_t *object = health_json(node, present != NULL ? present : swarm);
 
     p2p_swarm_destroy(&present);

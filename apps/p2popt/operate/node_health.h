@@ -9,7 +9,7 @@
  * The object that `p2popt status --json` prints; NULL without memory. `description` is the path of the configuration
  * file, or NULL.
  */
-json_t *node_health_json(p2p_node *node, const p2p_swarm *swarm, const char *description);
+json_t *node_health_json(p2p_node *node, const p2p_swarm *swarm, const char *swarm_file);
 
 /** Parse the result of p2p_swarm_ask. No string of the object has a control character. NULL: it is no JSON. */
 json_t *node_health_loads(const char *text);

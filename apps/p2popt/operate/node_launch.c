@@ -181,20 +181,20 @@ take_data(node_launch *self)
 }
 
 void
-node_launch_find(node_launch *self, const char *description, int argc, char **argv)
+node_launch_find(node_launch *self, const char *swarm_file, int argc, char **argv)
 {
     const command *cmd = &self->command;
     p2p_status st;
 
     self->argc = argc;
     self->argv = argv;
-    if (description != NULL)
-        read_description(self, description);
+    if (swarm_file != NULL)
+        read_description(self, swarm_file);
     self->launcher.size = sizeof self->launcher;
     st = p2p_launcher_find(&self->launcher);
     if (st != P2P_OK)
         exit(command_failure(cmd, st));
-    if (description == NULL && self->option == NULL && !has_operand(self))
+    if (swarm_file == NULL && self->option == NULL && !has_operand(self))
         exit(command_usage_error(cmd, "--swarm is missing%s",
                                  self->launcher.name != NULL ? ": give either --swarm FILE or FILE --label COLUMN"
                                                              : ""));

@@ -37,7 +37,7 @@ bool node_launch_take(node_launch *self, int opt, const char *argument);
  *
  * @param description the argument of --swarm, or NULL.
  */
-void node_launch_find(node_launch *self, const char *description, int argc, char **argv);
+void node_launch_find(node_launch *self, const char *swarm_file, int argc, char **argv);
 
 /** Returns the path with the rank in place of {rank}. The path may be NULL. */
 const char *node_launch_path(node_launch *self, const char *path);

@@ -69,7 +69,7 @@ static option_place
 member_of(node_request *self, int opt)
 {
     const option_place members[] = {
-        { OPTION_NODE_SWARM, .text = &self->description },
+        { OPTION_NODE_SWARM, .text = &self->swarm_file },
         { OPTION_NODE_CERTIFICATE, .text = &self->certificate },
         { OPTION_NODE_OUTPUT, .text = &self->output },
         { OPTION_NODE_WEB, .text = &self->page.address },
@@ -179,7 +179,7 @@ take_launcher(node_request *self, int argc, char **argv)
     if (self->listen != NULL || self->listen_fd > 0)
         exit(command_usage_error(&launch->command,
                                  "--listen requires --key; with a launcher, use --interface instead"));
-    node_launch_find(launch, self->description, argc, argv);
+    node_launch_find(launch, self->swarm_file, argc, argv);
     self->is_launched = true;
     self->rank = launch->launcher.rank;
     self->output = node_launch_path(launch, self->output);
@@ -203,7 +203,7 @@ check_files(node_request *self, int argc, char **argv)
     if (optind < argc)
         self->table = argv[optind++];
     command_no_operands(cmd, argc, argv);
-    if (self->description == NULL)
+    if (self->swarm_file == NULL)
         exit(command_usage_error(cmd, "--swarm is missing"));
 }
 
@@ -220,8 +220,8 @@ node_request_read(node_request *self, const command *node, int argc, char **argv
             web_page_take(&self->page, cmd, argc, argv);
         else if (!node_request_take(self, cmd, opt, optarg))
             node_launch_take(&self->launch, opt, optarg);
-    if (self->description != NULL && self->rank == NO_RANK && self->certificate == NULL)
-        self->certificate = certificate_find(self->description);
+    if (self->swarm_file != NULL && self->rank == NO_RANK && self->certificate == NULL)
+        self->certificate = certificate_find(self->swarm_file);
     if (self->site.dry_run && self->rank == NO_RANK && self->certificate == NULL)
         exit(command_usage_error(cmd, "--dry-run requires --swarm, and either --key or --rank"));
     if (self->rank == NO_RANK && self->certificate == NULL)
@@ -246,7 +246,7 @@ node_request_place_attack(node_request *self)
 void
 node_request_place_output(node_request *self, const p2p_swarm *swarm)
 {
-    const char *file = self->certificate != NULL ? self->certificate : self->description;
+    const char *file = self->certificate != NULL ? self->certificate : self->swarm_file;
     const bool is_reported = self->report_fd >= 0 || (self->is_launched && self->rank != 0);
 
     if (self->output != NULL || is_reported)

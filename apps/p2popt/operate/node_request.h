@@ -33,7 +33,7 @@ enum {
 };
 
 typedef struct {
-    const char *description, *certificate, *listen, *output, *control, *metrics_listen, *log;
+    const char *swarm_file, *certificate, *listen, *output, *control, *metrics_listen, *log;
     const char *byzantine;          /* ATTACK@NODES; NULL: none */
     char attack[P2P_TEXT_MAX + 32]; /* holds `byzantine` if the user has named no nodes */
     char default_output[4096];      /* holds `output` if the user has named no folder */

@@ -24,7 +24,7 @@ node_reached(p2p_node *node, const p2p_swarm *swarm)
 {
     if (p2p_node_end(node) == P2P_END_TOLERANCE)
         return 1;
-    if (swarm_is_service(swarm))
+    if (swarm_is_continuous(swarm))
         return p2p_node_end(node) == P2P_END_FAILED ? 0 : -1;
     const p2p_verdict verdict = node_verdict(node);
 

@@ -33,7 +33,7 @@ typedef struct {
 } stopwatch;
 
 typedef struct {
-    const char *description, *topology;
+    const char *swarm_file, *topology;
     swarm_part part;
     long long nodes, rounds; /* of each kind */
     double bytes;
@@ -166,11 +166,11 @@ set_up(const probing *self)
 static p2p_status
 make_swarm(probing *self)
 {
-    if (self->description != NULL && self->topology != NULL)
+    if (self->swarm_file != NULL && self->topology != NULL)
         return p2p_fail(P2P_EINVAL, "--topology %s: --swarm %s already sets the topology", self->topology,
-                        self->description);
-    if (self->description != NULL)
-        P2P_TRY(p2p_swarm_read(&self->swarm, self->description));
+                        self->swarm_file);
+    if (self->swarm_file != NULL)
+        P2P_TRY(p2p_swarm_read(&self->swarm, self->swarm_file));
     else
         P2P_TRY(p2p_swarm_new(&self->swarm));
     if (self->topology != NULL)
@@ -344,7 +344,7 @@ take(probing *p, int opt)
 
     switch (opt) {
     case OPTION_SWARM:
-        p->description = optarg;
+        p->swarm_file = optarg;
         break;
     case OPTION_RANK:
         p->part.rank = command_integer(self, "rank", optarg, 0, NODES_MAX);
@@ -383,7 +383,7 @@ run(int argc, char **argv)
     while ((opt = command_next_option(&probe_command, argc, argv)) != -1)
         take(&p, opt);
     command_no_operands(&probe_command, argc, argv);
-    st = swarm_part_check(&p.part, p.description);
+    st = swarm_part_check(&p.part, p.swarm_file);
     if (st == P2P_OK)
         st = measure(&p);
     if (st == P2P_OK) {

@@ -210,7 +210,7 @@ print_table(const json_t *status, bool shows_all)
 
 /* site: a name or an endpoint. Only an endpoint has a colon, unless a name matches. */
 static p2p_status
-find_endpoint(const p2p_swarm *swarm, const char *description, const char *site, const char **endpoint)
+find_endpoint(const p2p_swarm *swarm, const char *swarm_file, const char *site, const char **endpoint)
 {
     for (size_t rank = 0; rank < p2p_swarm_size(swarm); rank++) {
         const char *name = p2p_swarm_node_name(swarm, rank);
@@ -222,21 +222,21 @@ find_endpoint(const p2p_swarm *swarm, const char *description, const char *site,
     *endpoint = site;
     if (strchr(site, ':') != NULL)
         return P2P_OK;
-    return p2p_fail(P2P_EINVAL, "site %s: expected a name or an endpoint listed in %s", site, description);
+    return p2p_fail(P2P_EINVAL, "site %s: expected a name or an endpoint listed in %s", site, swarm_file);
 }
 
 /* At any machine, as a member of the swarm. */
 static p2p_status
-ask_there(const char *description, const char *certificate, const char *site, bool surveys, json_t **answer)
+ask_there(const char *swarm_file, const char *certificate, const char *site, bool surveys, json_t **answer)
 {
     const char *endpoint = NULL;
     p2p_identity identity;
     p2p_swarm *swarm;
     char *text = NULL;
-    p2p_status st = p2p_swarm_read(&swarm, description);
+    p2p_status st = p2p_swarm_read(&swarm, swarm_file);
 
     if (st == P2P_OK)
-        st = find_endpoint(swarm, description, site, &endpoint);
+        st = find_endpoint(swarm, swarm_file, site, &endpoint);
     if (st == P2P_OK && certificate != NULL)
         st = certificate_read(certificate, &identity);
     if (st == P2P_OK)
@@ -251,10 +251,10 @@ ask_there(const char *description, const char *certificate, const char *site, bo
 }
 
 static p2p_status
-ask(const char *description, const char *certificate, const char *endpoint, bool surveys, json_t **answer)
+ask(const char *swarm_file, const char *certificate, const char *endpoint, bool surveys, json_t **answer)
 {
-    if (description != NULL)
-        return ask_there(description, certificate, endpoint, surveys, answer);
+    if (swarm_file != NULL)
+        return ask_there(swarm_file, certificate, endpoint, surveys, answer);
     return control_socket_ask(endpoint, surveys ? "survey" : "status", answer);
 }
 
@@ -314,17 +314,17 @@ known_sites(const json_t *status)
 
 /* Begin a survey, and ask again until all sites have replied, or its time is up. */
 static p2p_status
-ask_all(const char *description, const char *certificate, const char *endpoint, json_t **answer)
+ask_all(const char *swarm_file, const char *certificate, const char *endpoint, json_t **answer)
 {
     const struct timespec pause = { .tv_nsec = 1000000000 / POLLS_PER_SECOND };
 
-    P2P_TRY(ask(description, certificate, endpoint, true, answer));
+    P2P_TRY(ask(swarm_file, certificate, endpoint, true, answer));
     const double asked_at = number(*answer, "seconds");
 
     for (int poll = 0; poll < SURVEY_SECONDS * POLLS_PER_SECOND && why_no_survey(*answer) == NULL; poll++) {
         json_decref(*answer);
         nanosleep(&pause, NULL);
-        P2P_TRY(ask(description, certificate, endpoint, false, answer));
+        P2P_TRY(ask(swarm_file, certificate, endpoint, false, answer));
         if (mark_silent_sites(json_object_get(*answer, "sites"), number(*answer, "seconds") - asked_at))
             break;
     }

@@ -35,15 +35,15 @@ read_identity(own_node *self, const char *certificate)
 }
 
 static p2p_status
-find_identity(own_node *self, const char *description)
+find_identity(own_node *self, const char *swarm_file)
 {
-    const char *slash = strrchr(description, '/');
-    const char *only = certificate_find(description);
+    const char *slash = strrchr(swarm_file, '/');
+    const char *only = certificate_find(swarm_file);
     char path[4400];
 
     for (size_t i = 0; i < p2p_swarm_size(self->swarm); i++) {
-        snprintf(path, sizeof path, "%.*snode-%s.cert_secret", slash != NULL ? (int)(slash + 1 - description) : 0,
-                 description, site_file_name(self->swarm, i).s);
+        snprintf(path, sizeof path, "%.*snode-%s.cert_secret", slash != NULL ? (int)(slash + 1 - swarm_file) : 0,
+                 swarm_file, site_file_name(self->swarm, i).s);
         if (access(path, R_OK) == 0) {
             fprintf(stderr, "p2popt status: notice: using %s. --key selects another key pair\n", path);
             return read_identity(self, path);
@@ -51,7 +51,7 @@ find_identity(own_node *self, const char *description)
     }
     if (only != NULL)
         return read_identity(self, only);
-    return p2p_fail(P2P_EINVAL, "%s: its folder has no node-I.cert_secret: expected --key FILE", description);
+    return p2p_fail(P2P_EINVAL, "%s: its folder has no node-I.cert_secret: expected --key FILE", swarm_file);
 }
 
 static p2p_status
@@ -75,26 +75,26 @@ serve(own_node *self, web_page *page)
 }
 
 static p2p_status
-take_identity(own_node *self, const char *description, const char *certificate)
+take_identity(own_node *self, const char *swarm_file, const char *certificate)
 {
     const char *security = p2p_swarm_get(self->swarm, "security");
 
     if (strcmp(security, "curve") == 0)
-        return certificate != NULL ? read_identity(self, certificate) : find_identity(self, description);
+        return certificate != NULL ? read_identity(self, certificate) : find_identity(self, swarm_file);
     if (certificate == NULL)
         return P2P_OK;
-    return p2p_fail(P2P_EINVAL, "%s: security %s has no encryption: expected security curve, or no --key",
-                    description, security);
+    return p2p_fail(P2P_EINVAL, "%s: security %s has no encryption: expected security curve, or no --key", swarm_file,
+                    security);
 }
 
 p2p_status
-status_page_serve(web_page *page, const char *description, const char *certificate)
+status_page_serve(web_page *page, const char *swarm_file, const char *certificate)
 {
     own_node self = { 0 };
-    p2p_status st = p2p_swarm_read(&self.swarm, description);
+    p2p_status st = p2p_swarm_read(&self.swarm, swarm_file);
 
     if (st == P2P_OK)
-        st = take_identity(&self, description, certificate);
+        st = take_identity(&self, swarm_file, certificate);
     if (st == P2P_OK)
         st = serve(&self, page);
     p2p_identity_clear(&self.identity);

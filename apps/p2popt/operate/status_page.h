@@ -8,6 +8,6 @@
  * Serve the page until a signal arrives. If `certificate` is NULL, use the first node-I.cert_secret next to the
  * configuration.
  */
-p2p_status status_page_serve(web_page *page, const char *description, const char *certificate);
+p2p_status status_page_serve(web_page *page, const char *swarm_file, const char *certificate);
 
 #endif

@@ -178,11 +178,11 @@ stop_members(const p2p_swarm *swarm, const p2p_identity *identity)
 }
 
 static int
-stop_over_network(const char *description, const char *certificate)
+stop_over_network(const char *swarm_file, const char *certificate)
 {
     p2p_identity identity;
     p2p_swarm *swarm;
-    p2p_status st = p2p_swarm_read(&swarm, description);
+    p2p_status st = p2p_swarm_read(&swarm, swarm_file);
     int status;
 
     if (st == P2P_OK && certificate != NULL)

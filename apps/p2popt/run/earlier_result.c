@@ -109,7 +109,7 @@ earlier_result_keep_fuller(const char *folder, const failed_sites *failed)
  * These settings identify the model. Others, such as the members and their endpoints, can change in continuous mode.
  */
 static uint64_t
-digest_of_service(size_t rank, const p2p_swarm *swarm)
+digest_of_continuous(size_t rank, const p2p_swarm *swarm)
 {
     static const char *const keys[] = { "name", "problem", "data", "shard", "seed" };
     uint64_t digest = byte_digest_add_text(BYTE_DIGEST_START, p2p_swarm_public_key(swarm, rank));
@@ -125,7 +125,7 @@ earlier_result_has_owner(const char *folder, size_t rank, const p2p_swarm *swarm
     char name[NAME_SIZE];
 
     snprintf(name, sizeof name, "node-%zu", rank);
-    return owner_mark_matches(folder, name, digest_of_service(rank, swarm));
+    return owner_mark_matches(folder, name, digest_of_continuous(rank, swarm));
 }
 
 p2p_status
@@ -134,7 +134,7 @@ earlier_result_set_owner(const char *folder, size_t rank, const p2p_swarm *swarm
     char name[NAME_SIZE];
 
     snprintf(name, sizeof name, "node-%zu", rank);
-    if (!owner_mark_write(folder, name, digest_of_service(rank, swarm)))
+    if (!owner_mark_write(folder, name, digest_of_continuous(rank, swarm)))
         return p2p_fail(P2P_EIO, "%s/%s.owner: %s", folder, name, strerror(errno));
     return P2P_OK;
 }

@@ -46,7 +46,7 @@ typedef struct {
 } child;
 
 struct local_swarm {
-    p2p_swarm *description;
+    p2p_swarm *configuration;
     size_t nodes, running;
     bool secured;
     char *description_text;
@@ -92,7 +92,7 @@ add_node(local_swarm *self, size_t rank, const char *transport)
         snprintf(endpoint, sizeof endpoint, "ipc://%s/%zu", self->folder.path, rank);
     if (self->secured)
         P2P_TRY(certificate_new(&self->identities[rank]));
-    return p2p_swarm_add_identity(self->description, endpoint, self->secured ? &self->identities[rank] : NULL);
+    return p2p_swarm_add_identity(self->configuration, endpoint, self->secured ? &self->identities[rank] : NULL);
 }
 
 p2p_status
@@ -104,7 +104,7 @@ local_swarm_new(local_swarm **out, p2p_swarm *swarm, size_t nodes, const char *t
     *out = NULL;
     if (self == NULL)
         return p2p_fail(P2P_ENOMEM, "no memory for a swarm");
-    self->description = swarm;
+    self->configuration = swarm;
     self->byzantine = byzantine;
     self->secured = swarm_is_encrypted(swarm);
     self->identities = calloc(nodes, sizeof *self->identities);
@@ -192,7 +192,8 @@ enum { REPORT_FD, DESCRIPTION_FD, KEY_FD, LISTEN_FD, SHARD_FD, NODE_FDS };
 /* The command line of a node, and the texts in it. */
 typedef struct {
     char *argv[22 + PLUGIN_WORDS + SAVING_WORDS];
-    char description[32], certificate[32], rank[24], listen_fd[24], report_fd[24], kill_after[24], every[SAVING_TEXT];
+    char configuration[32], certificate[32], rank[24], listen_fd[24], report_fd[24], kill_after[24],
+        every[SAVING_TEXT];
     char shard_fd[24];
 } node_words;
 
@@ -202,9 +203,9 @@ write_words(node_words *w, const child *c, const int *fds)
     const local_swarm *self = c->swarm;
     int n = 10;
 
-    *w = (node_words){ .argv = { "p2popt", "node", "--swarm", w->description, "--rank", w->rank, "--report-fd",
+    *w = (node_words){ .argv = { "p2popt", "node", "--swarm", w->configuration, "--rank", w->rank, "--report-fd",
                                  w->report_fd, "--log-level", (char *)self->log_level } };
-    snprintf(w->description, sizeof w->description, INHERITED "%d", fds[DESCRIPTION_FD]);
+    snprintf(w->configuration, sizeof w->configuration, INHERITED "%d", fds[DESCRIPTION_FD]);
     snprintf(w->rank, sizeof w->rank, "%zu", c->rank);
     snprintf(w->report_fd, sizeof w->report_fd, "%d", fds[REPORT_FD]);
     if (self->secured) {
@@ -291,12 +292,12 @@ start_node(child *c)
 static p2p_status
 start_all(local_swarm *self)
 {
-    p2p_status st = p2p_swarm_to_text(self->description, &self->description_text);
+    p2p_status st = p2p_swarm_to_text(self->configuration, &self->description_text);
 
     for (size_t rank = 0; st == P2P_OK && rank < self->nodes; rank++)
         st = start_node(&self->children[rank]);
     /* Only the sockets of ipc still need the folder. */
-    if (strncmp(p2p_swarm_endpoint(self->description, 0), "tcp", 3) == 0)
+    if (strncmp(p2p_swarm_endpoint(self->configuration, 0), "tcp", 3) == 0)
         temporary_folder_remove(&self->folder);
     return st;
 }
@@ -462,7 +463,7 @@ take(child *c)
 static double
 silence_timeout(const local_swarm *self)
 {
-    return 5 + 2 * strtod(p2p_swarm_get(self->description, "round-timeout"), NULL);
+    return 5 + 2 * strtod(p2p_swarm_get(self->configuration, "round-timeout"), NULL);
 }
 
 static void

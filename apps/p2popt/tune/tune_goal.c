@@ -89,7 +89,7 @@ prepare_gap(tune_goal *self, const tune_request *request)
 {
     P2P_TRY(known_optimum_for_trials(request->optimum, request->swarm, self->objective));
     const bool known =
-        !isnan(p2p_objective_optimum(self->objective)) || self->average || local_objective_is_game(self->objective);
+        !isnan(p2p_objective_optimum(self->objective)) || self->average || local_objective_is_vi(self->objective);
 
     if (!known && self->kind == GOAL_GAP)
         return p2p_fail(P2P_ENOTSUP, "--goal gap: the optimum of the problem is not known: use --goal loss, --goal "
@@ -128,7 +128,7 @@ tune_goal_open(tune_goal *self, tune_request *request)
     P2P_TRY(open_objective(self, request));
     P2P_TRY(find_constants(self));
     if ((self->kind == GOAL_LOSS || self->kind == GOAL_ACCURACY) &&
-        (self->average || local_objective_is_game(self->objective)))
+        (self->average || local_objective_is_vi(self->objective)))
         return p2p_fail(
             P2P_EINVAL,
             "problem %s is a variational inequality or an average: expected the goal --goal gap or --tolerance",

@@ -31,7 +31,7 @@ tuner_cost(const tuner *self, const tune_trial *trial)
 }
 
 static bool
-beats(const tuner *self, const tune_trial *trial, const tune_trial *other)
+keepalives(const tuner *self, const tune_trial *trial, const tune_trial *other)
 {
     return tuner_cost(self, trial) < (1 - min_gain) * tuner_cost(self, other);
 }
@@ -76,7 +76,7 @@ try_choice(tuner *self, const tune_choice *choice, double max_cost, double share
                     choice->method.s);
     trial->choice = *choice;
     self->status = tune_trial_run(trial, self->request, &self->goal, limits);
-    if (beats(self, trial, self->best))
+    if (keepalives(self, trial, self->best))
         self->best = trial;
     return trial;
 }
@@ -189,7 +189,7 @@ walk(tuner *self, const tune_trial *from, size_t number, double factor)
                                      ? try_choice(self, &choice, tuner_cost(self, from), 1)
                                      : NULL;
 
-        if (!beats(self, next, from))
+        if (!keepalives(self, next, from))
             return from;
         from = next;
     }
@@ -221,7 +221,7 @@ next_finalist(const tuner *self, const tune_trial *const *finalists, size_t coun
         for (size_t i = 0; i < count; i++)
             known |= same_name(&t->choice.method, &finalists[i]->choice.method) &&
                      strcmp(t->compressor.s, finalists[i]->compressor.s) == 0;
-        if (!known && beats(self, t, next))
+        if (!known && keepalives(self, t, next))
             next = t;
     }
     return next;

@@ -19,7 +19,7 @@ typedef struct {
     p2p_swarm *swarm;      /* with all nodes; borrowed. NULL: the page shows only `runs`, and takes no records */
     size_t rank;           /* the node that the button stops; NO_RANK: all nodes */
     const char *transport; /* of a run; else NULL */
-    bool game;             /* the field `gap` is the error of a variational inequality */
+    bool vi;               /* the field `gap` is the error of a variational inequality */
     json_t *runs;          /* finished runs, as in EVENTS of p2popt-web(7); borrowed. NULL: none */
     const char *attack;    /* of a test, as ATTACK@NODES; else NULL */
 } dashboard_subject;

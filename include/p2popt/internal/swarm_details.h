@@ -172,7 +172,7 @@ P2P_API p2p_status p2p_swarm_set_admitter(p2p_swarm *self, const char *signing_k
  * @return P2P_OK; P2P_EREFUSED if the identity is not the swarm's admitter; P2P_ENOSPC if all seats are taken;
  *     P2P_EINVAL if the record is invalid or a member already uses its key, name or endpoint; P2P_EIO; P2P_ENOMEM.
  */
-P2P_API p2p_status p2p_swarm_fill_seat(p2p_swarm *self, const p2p_identity *admitter, const p2p_peer *card,
+P2P_API p2p_status p2p_swarm_fill_seat(p2p_swarm *self, const p2p_identity *admitter, const p2p_peer *record,
                                        size_t *seat);
 
 /** The text of p2p_swarm_code. */

@@ -102,7 +102,7 @@ typedef struct {
     double least_weight;    /* minimum of |w_ij| over all edges, if W is constant */
     int robust;             /* 1: the aggregator is not the mean */
     size_t noisy_rounds;    /* round budget of a stochastic minimisation (see p2popt-sgd(7)), otherwise 0 */
-    int patient;            /* 1: edges may skip rounds; see P2P_METHOD_SKIPS_STRAGGLERS */
+    int skips_stragglers;   /* 1: edges may skip rounds; see P2P_METHOD_SKIPS_STRAGGLERS */
     double edge_interval;   /* usual rounds between two uses of an edge: 1, unless a schedule makes edges skip some */
 } p2p_run_info;
 

@@ -1,5 +1,5 @@
 libinternal_la_SOURCES += \
-	%D%/games/inner_game.c %D%/games/inner_game.h \
+	%D%/games/inner_vi.c %D%/games/inner_vi.h \
 	%D%/games/masha.c \
 	%D%/games/optimistic_masha.c \
 	%D%/games/svogs.c \

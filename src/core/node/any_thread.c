@@ -8,7 +8,7 @@
 #include "core/base/sized.h"
 #include "core/node/state/health_record.h"
 #include "core/node/stepping.h"
-#include "core/swarm/description.h"
+#include "core/swarm/configuration.h"
 #include "core/swarm/node_config.h"
 #include "core/swarm/seats.h"
 

@@ -8,7 +8,7 @@
 
 #include "core/base/host.h"
 #include "core/base/text.h"
-#include "core/swarm/description.h"
+#include "core/swarm/configuration.h"
 #include "core/transport/endpoint.h"
 #include "core/transport/transport.h"
 #include "core/transport/zmq/zmq_call.h"

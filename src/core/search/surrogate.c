@@ -106,9 +106,9 @@ gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
     double *v = coordinates(t, x);
 
     (void)idx, (void)count;
-    if (self->is.game)
+    if (self->is.vi)
         rotate(t, v);
-    for (size_t j = 0; j < x.dim && !self->is.game; j++)
+    for (size_t j = 0; j < x.dim && !self->is.vi; j++)
         v[j] *= t->eigenvalue[j];
     reflect(t, v);
     p2p_vec_axpy(vector(self, v), 1, view(self->is.dim, t->shift));
@@ -248,7 +248,7 @@ draw_other_hessian(p2pi_surrogate *self, term *t)
  * the nodes, and no rotation.
  */
 static void
-draw_game(p2pi_surrogate *self, term *t)
+draw_vi(p2pi_surrogate *self, term *t)
 {
     const double golden = 0.6180339887498949, L = self->is.smoothness, mu = self->is.convexity;
     const double fastest = sqrt(L * L - mu * mu);
@@ -338,8 +338,8 @@ draw_problem(p2pi_surrogate *self)
     draw_first_hessian(self);
     for (size_t i = 1; i < self->is.nodes; i++)
         draw_other_hessian(self, &self->of[i]);
-    for (size_t i = 0; i < self->is.nodes && self->is.game; i++)
-        draw_game(self, &self->of[i]);
+    for (size_t i = 0; i < self->is.nodes && self->is.vi; i++)
+        draw_vi(self, &self->of[i]);
     draw_optimum(self);
     draw_shifts(self);
 }
@@ -353,8 +353,7 @@ new_entries(p2pi_surrogate *self)
 static p2p_status
 allocate(p2pi_surrogate *self)
 {
-    const unsigned game = self->is.game ? P2P_PROBLEM_GAME : 0,
-                   flags = self->is.consensus ? P2P_PROBLEM_CONSENSUS : game;
+    const unsigned vi = self->is.vi ? P2P_PROBLEM_GAME : 0, flags = self->is.consensus ? P2P_PROBLEM_CONSENSUS : vi;
     const p2p_problem_definition table = { .size = sizeof table,
                                            .layers = self->is.layers,
                                            .layer_count = self->is.layer_count,
@@ -373,7 +372,7 @@ allocate(p2pi_surrogate *self)
                               .shift = new_entries(self),
                               .real = NULL,
                               .imaginary = NULL };
-        if (self->is.game) {
+        if (self->is.vi) {
             self->of[i].real = new_entries(self);
             self->of[i].imaginary = new_entries(self);
         }

@@ -27,7 +27,7 @@ typedef struct {
     size_t nodes, dim, layer_count;
     const p2p_layer *layers;
     p2p_dtype type;
-    bool consensus, game;
+    bool consensus, vi;
     bool one_block;                         /* all entries are coupled, and all nodes are almost equal */
     double smoothness, convexity, diagonal; /* L, mu and the largest diagonal entry of a Hessian, all above 0 */
     double spread; /* distance between the optima of the nodes, relative to that between x_0 and x* */

@@ -4,7 +4,7 @@
 #include "core/attack/byzantine.h"
 #include "core/base/fail.h"
 #include "core/sim/churn.h"
-#include "core/swarm/description.h"
+#include "core/swarm/configuration.h"
 #include "core/swarm/node_config.h"
 
 #include <math.h>

@@ -2,7 +2,7 @@
 #include "core/base/fail.h"
 #include "core/base/host.h"
 #include "core/node/stepping.h"
-#include "core/swarm/description.h"
+#include "core/swarm/configuration.h"
 #include "core/swarm/node_config.h"
 
 #include <math.h>

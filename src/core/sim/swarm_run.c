@@ -10,7 +10,7 @@
 #include "core/base/spec.h"
 #include "core/node/drive.h"
 #include "core/sim/sim_run.h"
-#include "core/swarm/description.h"
+#include "core/swarm/configuration.h"
 #include "core/swarm/node_config.h"
 #include "core/transport/zmq/zmq_link.h"
 #include "core/transport/zmq/zmq_socket.h"
@@ -256,7 +256,7 @@ take_links(p2p_sim_links *out, const p2p_sim_links *given)
 static p2p_status
 refuse_open_swarm(const p2p_swarm *swarm)
 {
-    if (swarm->values.seats == 0 && !swarm->values.is_service)
+    if (swarm->values.seats == 0 && !swarm->values.is_continuous)
         return P2P_OK;
     return p2p_fail(P2P_ENOTSUP, "%s: expected nodes that are started one by one, by p2p_node_new",
                     swarm->values.seats > 0 ? "`max-nodes`" : "`rounds` unlimited");

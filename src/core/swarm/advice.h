@@ -5,12 +5,12 @@
 #ifndef P2PI_ADVICE_H
 #define P2PI_ADVICE_H
 
-#include "core/swarm/description.h"
+#include "core/swarm/configuration.h"
 
 #include <p2popt/unstable/method.h>
 
 /** Returns true if a node would start with these values on this graph. */
-typedef bool p2pi_accepts_fn(void *user, const p2pi_description *values, const p2pi_layout *layout);
+typedef bool p2pi_accepts_fn(void *user, const p2pi_configuration *values, const p2pi_layout *layout);
 
 /**
  * Append to the last error up to three catalogue methods that the node accepts in place of the rejected one.

@@ -115,7 +115,7 @@ p2pi_layer_patterns_check(const char *overrides, const p2p_layer *layers, size_t
  * methods require unwrapped.
  */
 p2p_status
-p2pi_granular_compressor(const p2pi_description *v, const p2p_problem *problem, char text[P2PI_SPEC_MAX])
+p2pi_granular_compressor(const p2pi_configuration *v, const p2p_problem *problem, char text[P2PI_SPEC_MAX])
 {
     const char *by = v->granularity.s;
     const bool compresses = (v->compressor.traits & P2P_SPEC_COMPRESSES) != 0;
@@ -150,7 +150,7 @@ p2pi_granular_compressor(const p2pi_description *v, const p2p_problem *problem, 
 
 /* Returns the reason why the `granularity` setting has no effect, or NULL. */
 const char *
-p2pi_granularity_idle(const p2pi_description *v, const p2p_problem *problem)
+p2pi_granularity_idle(const p2pi_configuration *v, const p2p_problem *problem)
 {
     const p2p_layer *layers;
     size_t count;

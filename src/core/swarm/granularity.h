@@ -6,7 +6,7 @@
 #define P2PI_GRANULARITY_H
 
 #include "core/base/spec.h"
-#include "core/swarm/description.h"
+#include "core/swarm/configuration.h"
 
 #include <p2popt/problem.h>
 
@@ -24,9 +24,10 @@ p2p_status p2pi_layer_patterns_check(const char *overrides, const p2p_layer *lay
  *
  * @return P2P_OK; P2P_EINVAL if a pattern matches no layer of the problem.
  */
-p2p_status p2pi_granular_compressor(const p2pi_description *v, const p2p_problem *problem, char text[P2PI_SPEC_MAX]);
+p2p_status p2pi_granular_compressor(const p2pi_configuration *v, const p2p_problem *problem,
+                                    char text[P2PI_SPEC_MAX]);
 
 /** Returns the reason why the granularity has no effect, or NULL. A default may be the cause, so this is no error. */
-const char *p2pi_granularity_idle(const p2pi_description *v, const p2p_problem *problem);
+const char *p2pi_granularity_idle(const p2pi_configuration *v, const p2p_problem *problem);
 
 #endif

@@ -2,7 +2,7 @@
 #include "core/swarm/layout.h"
 
 #include "core/base/fail.h"
-#include "core/swarm/description.h"
+#include "core/swarm/configuration.h"
 #include "core/swarm/site_graph.h"
 #include "core/transport/endpoint.h"
 #include "core/wire/hello.h"
@@ -56,7 +56,7 @@ check_unique(const p2p_swarm *swarm, const char *what, const char *(*text_of)(co
     size_t n = 0;
     p2p_status st = P2P_OK;
 
-    if (swarm->cards != NULL)
+    if (swarm->records != NULL)
         return P2P_OK;
     if ((all = calloc(swarm->count + 1, sizeof *all)) == NULL)
         return p2pi_fail_memory("swarm", swarm->count * sizeof *all);
@@ -95,7 +95,7 @@ p2pi_swarm_relay_between(const p2p_swarm *swarm, size_t i, size_t j)
 static p2p_status
 check_nat(const p2p_topology *topology, const p2p_swarm *swarm)
 {
-    for (size_t i = 0; i < swarm->count && swarm->cards == NULL; i++) {
+    for (size_t i = 0; i < swarm->count && swarm->records == NULL; i++) {
         const p2p_neighbourhood near = p2p_topology_at(topology, i);
 
         if (!p2pi_endpoint_is_outbound(p2p_swarm_endpoint(swarm, i)))
@@ -176,7 +176,7 @@ grow_tree(p2pi_layout *self)
 p2p_status
 p2pi_layout_new(p2pi_layout **out, const p2p_swarm *swarm, const char **key)
 {
-    const p2pi_description *v = &swarm->values;
+    const p2pi_configuration *v = &swarm->values;
     p2pi_layout *self;
     p2p_status st;
 

@@ -24,7 +24,7 @@ static const long long site_rows_max = 1000000000000000;
  * preserves their directions.
  */
 p2p_text
-p2pi_tolerant_aggregator(const p2pi_description *values)
+p2pi_tolerant_aggregator(const p2pi_configuration *values)
 {
     const unsigned clipped = P2P_METHOD_ROBUST | P2P_METHOD_VI;
     p2p_text spec = { "" };
@@ -44,7 +44,7 @@ p2pi_graph_is_complete(const p2p_topology *graph)
 }
 
 const char *
-p2pi_column_precond_obstacle(const p2pi_description *v, const p2p_topology *graph)
+p2pi_column_precond_obstacle(const p2pi_configuration *v, const p2p_topology *graph)
 {
     if (!p2pi_aggregator_is_for_gradients(v->aggregator.s))
         return "the aggregator is not cgc";
@@ -57,7 +57,7 @@ p2pi_column_precond_obstacle(const p2pi_description *v, const p2p_topology *grap
 
 /* Returns true if the settings let the sites agree on a preconditioner from their column moments or Hessians. */
 bool
-p2pi_may_share_moments(const p2pi_description *v, const p2p_topology *graph)
+p2pi_may_share_moments(const p2pi_configuration *v, const p2p_topology *graph)
 {
     if (p2pi_graph_is_complete(graph))
         return p2pi_column_precond_obstacle(v, graph) == NULL;
@@ -69,11 +69,11 @@ p2pi_may_share_moments(const p2pi_description *v, const p2p_topology *graph)
 bool
 p2pi_has_unrelated_operators(const p2p_problem *problem)
 {
-    return (problem->flags & P2P_PROBLEM_GAME) && p2pi_problem_is_built_in(problem) && !problem->is_shared_game;
+    return (problem->flags & P2P_PROBLEM_GAME) && p2pi_problem_is_built_in(problem) && !problem->is_shared_vi;
 }
 
 p2p_status
-p2pi_max_byzantine_refuse_game(const p2pi_description *v, bool names_method)
+p2pi_max_byzantine_refuse_vi(const p2pi_configuration *v, bool names_method)
 {
     if (v->max_byzantine == 0 || names_method)
         return P2P_OK;
@@ -111,7 +111,7 @@ p2pi_site_rows_parse(const char *text, double *rows, size_t cap, size_t *count)
 }
 
 static p2p_status
-check_rows(const p2pi_description *v, size_t nodes, double *rows)
+check_rows(const p2pi_configuration *v, size_t nodes, double *rows)
 {
     size_t count;
 
@@ -172,7 +172,7 @@ least_connected(const p2p_topology *graph)
 
 /* Returns the topologies to suggest. The random graph is tested first, since it may have too few disjoint paths. */
 static p2p_text
-suitable_graphs(const p2pi_description *v, size_t nodes, size_t degree)
+suitable_graphs(const p2pi_configuration *v, size_t nodes, size_t degree)
 {
     p2p_text sparse = { "" }, all = { "complete" };
     p2p_topology *graph = NULL;
@@ -190,7 +190,7 @@ suitable_graphs(const p2pi_description *v, size_t nodes, size_t degree)
  * sufficient: in a wheel graph, a malicious hub could still bias every other node.
  */
 p2p_status
-p2pi_max_byzantine_check_degree(const p2pi_description *v, const p2p_topology *graph)
+p2pi_max_byzantine_check_degree(const p2pi_configuration *v, const p2p_topology *graph)
 {
     const size_t needed = 2 * (size_t)v->max_byzantine + 2;
     const size_t rank = least_connected(graph);
@@ -206,7 +206,7 @@ p2pi_max_byzantine_check_degree(const p2pi_description *v, const p2p_topology *g
 }
 
 static p2p_status
-check_aggregator(const p2pi_description *v, size_t neighbours)
+check_aggregator(const p2pi_configuration *v, size_t neighbours)
 {
     size_t f;
 
@@ -219,7 +219,7 @@ check_aggregator(const p2pi_description *v, size_t neighbours)
 }
 
 p2p_status
-p2pi_max_byzantine_check(const p2pi_description *v, const p2p_topology *graph, bool names_method, const char **key)
+p2pi_max_byzantine_check(const p2pi_configuration *v, const p2p_topology *graph, bool names_method, const char **key)
 {
     *key = "site-rows";
     P2P_TRY(check_rows(v, p2p_topology_size(graph), NULL));
@@ -238,7 +238,7 @@ p2pi_max_byzantine_check(const p2pi_description *v, const p2p_topology *graph, b
 }
 
 p2p_status
-p2pi_max_byzantine_protects(const p2pi_description *v, const p2p_topology *graph, const p2p_problem *problem)
+p2pi_max_byzantine_protects(const p2pi_configuration *v, const p2p_topology *graph, const p2p_problem *problem)
 {
     const p2p_method *method = p2pi_method_row(&v->method);
 
@@ -260,7 +260,7 @@ p2pi_max_byzantine_protects(const p2pi_description *v, const p2p_topology *graph
 
 /* All servers must get the same result, so each passes the lowest rank's vector as its own (p2pi_screen_all). */
 p2p_status
-p2pi_max_byzantine_check_server(const p2pi_description *v)
+p2pi_max_byzantine_check_server(const p2pi_configuration *v)
 {
     const long long f = v->max_byzantine;
     bool trusts;

@@ -19,14 +19,14 @@ p2p_swarm_size(const p2p_swarm *self)
 uint32_t
 p2pi_seats_serial(const p2p_swarm *swarm, size_t seat)
 {
-    return swarm->cards != NULL && seat < P2P_SEATS_MAX ? swarm->cards[seat].serial : 0;
+    return swarm->records != NULL && seat < P2P_SEATS_MAX ? swarm->records[seat].serial : 0;
 }
 
 bool
 p2pi_seats_is_empty(const p2p_swarm *swarm, size_t seat)
 {
     if (p2pi_seats_serial(swarm, seat) > 0)
-        return swarm->cards[seat].card.public_key[0] == '\0';
+        return swarm->records[seat].record.public_key[0] == '\0';
     return swarm->values.seats > 0 && seat >= swarm->count;
 }
 
@@ -53,12 +53,12 @@ member_at(const p2p_swarm *self, size_t rank)
     const p2pi_member *founder;
 
     if (self != NULL && p2pi_seats_serial(self, rank) > 0) {
-        const p2p_peer *card = &self->cards[rank].card;
+        const p2p_peer *record = &self->records[rank].record;
 
-        return (member_texts){ .name = card->name,
-                               .endpoint = card->endpoint,
-                               .public_key = card->public_key,
-                               .signing_key = card->signing_key };
+        return (member_texts){ .name = record->name,
+                               .endpoint = record->endpoint,
+                               .public_key = record->public_key,
+                               .signing_key = record->signing_key };
     }
     if (self == NULL || rank >= self->count)
         return (member_texts){ 0 };

@@ -169,7 +169,7 @@ names(const char *spec, const char *name)
 
 /* The options of a method may name compressors. */
 static bool
-is_in_use(const plugin_entry *m, const p2pi_description *v)
+is_in_use(const plugin_entry *m, const p2pi_configuration *v)
 {
     if (m->family == P2P_FAMILY_AGGREGATOR)
         return names(v->aggregator.s, m->name);
@@ -187,7 +187,7 @@ by_name(const void *a, const void *b)
 
 /* The text does not depend on the order in which the plug-ins were loaded. */
 void
-p2pi_plugins_in_use(const p2pi_description *values, char *text, size_t cap)
+p2pi_plugins_in_use(const p2pi_configuration *values, char *text, size_t cap)
 {
     const plugin_entry *used[MEMBERS_MAX];
     size_t count = 0;
@@ -207,7 +207,7 @@ p2pi_plugins_in_use(const p2pi_description *values, char *text, size_t cap)
 }
 
 bool
-p2pi_uses_custom_method(const p2pi_description *values)
+p2pi_uses_custom_method(const p2pi_configuration *values)
 {
     return !p2pi_method_is_built_in(p2pi_method_row(&values->method));
 }

@@ -63,7 +63,7 @@ requirements_of_compressor(const p2p_spec *spec)
 unsigned
 p2pi_requirements_of(const p2p_swarm *swarm, const p2p_topology *graph)
 {
-    const p2pi_description *v = &swarm->values;
+    const p2pi_configuration *v = &swarm->values;
     unsigned requirements = 0;
 
     if (graph != NULL)

@@ -6,7 +6,7 @@
 #ifndef P2PI_REQUIREMENTS_H
 #define P2PI_REQUIREMENTS_H
 
-#include "core/swarm/description.h"
+#include "core/swarm/configuration.h"
 
 #include <stdbool.h>
 

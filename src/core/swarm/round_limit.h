@@ -2,7 +2,7 @@
 #ifndef P2PI_ROUND_LIMIT_H
 #define P2PI_ROUND_LIMIT_H
 
-#include "core/swarm/description.h"
+#include "core/swarm/configuration.h"
 
 #include <math.h>
 
@@ -21,7 +21,7 @@ enum {
  * with a slow node.
  */
 static inline int
-p2pi_checked_rounds(const p2pi_description *v)
+p2pi_checked_rounds(const p2pi_configuration *v)
 {
     return isinf(v->straggler_seconds) ? P2PI_CHECKED_ROUNDS : 100 * P2PI_CHECKED_ROUNDS;
 }

@@ -7,7 +7,7 @@
 #define P2PI_RUN_FEATURES_H
 
 #include "core/base/grant.h"
-#include "core/swarm/description.h"
+#include "core/swarm/configuration.h"
 
 #include <p2popt/problem.h>
 
@@ -30,11 +30,11 @@ typedef enum {
 } p2pi_feature;
 
 /** Decide whether the nodes may share a matrix of this dimension, whatever the problem and the method. */
-p2pi_grant p2pi_plan_matrix(const p2pi_description *values, size_t dim, size_t dim_max);
+p2pi_grant p2pi_plan_matrix(const p2pi_configuration *values, size_t dim, size_t dim_max);
 /** Decide P2PI_NEWTON_RESTARTS. */
-p2pi_grant p2pi_plan_newton(const p2pi_description *values, const p2p_problem *problem, bool restarts);
+p2pi_grant p2pi_plan_newton(const p2pi_configuration *values, const p2p_problem *problem, bool restarts);
 /** Decide P2PI_SECOND_ORDER and the features of the checks. `restarts`: the method accepts preconditioners. */
-void p2pi_plan_checks(p2pi_grant grants[P2PI_FEATURES], const p2pi_description *values, const p2p_problem *problem,
+void p2pi_plan_checks(p2pi_grant grants[P2PI_FEATURES], const p2pi_configuration *values, const p2p_problem *problem,
                       bool restarts);
 
 #endif

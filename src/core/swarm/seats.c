@@ -22,7 +22,7 @@
 #include <zmq.h>
 
 enum { KEY_TEXT = 40, SIGNATURE_TEXT = 2 * P2PI_SIGNATURE, BODY_AT = SIGNATURE_TEXT + 1, FILE_LIMIT = 64 << 20 };
-enum { SIGNED_MAX = 16 + P2P_TEXT_MAX + P2PI_SIGNED_CARD_TEXT };
+enum { SIGNED_MAX = 16 + P2P_TEXT_MAX + P2PI_SIGNED_PEER_RECORD_TEXT };
 
 /* ---- reading peer records */
 
@@ -69,11 +69,11 @@ take_line(p2p_swarm *swarm, p2pi_span line)
     if (!is_signed(swarm, next.line))
         return p2p_fail(P2P_EPROTO, "a peer record of seat %llu: expected the signature of the admitting key", seat);
     if (*rest != '\0')
-        P2P_TRY(p2pi_card_parse(&next.card, rest + 1, strlen(rest + 1)));
-    if (swarm->cards == NULL && (swarm->cards = calloc(P2P_SEATS_MAX, sizeof next)) == NULL)
+        P2P_TRY(p2pi_peer_record_parse(&next.record, rest + 1, strlen(rest + 1)));
+    if (swarm->records == NULL && (swarm->records = calloc(P2P_SEATS_MAX, sizeof next)) == NULL)
         return p2pi_fail_memory("swarm", P2P_SEATS_MAX * sizeof next);
     next.serial = (uint32_t)serial;
-    swarm->cards[seat] = next;
+    swarm->records[seat] = next;
     return P2P_OK;
 }
 
@@ -100,25 +100,26 @@ p2pi_seats_copy(p2p_swarm *swarm, const p2p_swarm *from)
 {
     for (size_t seat = 0; seat < P2P_SEATS_MAX; seat++)
         if (p2pi_seats_serial(from, seat) > 0)
-            P2P_TRY(take_line(swarm, p2pi_span_of(from->cards[seat].line)));
+            P2P_TRY(take_line(swarm, p2pi_span_of(from->records[seat].line)));
     return P2P_OK;
 }
 
 char *
 p2pi_seats_text(const p2p_swarm *swarm)
 {
-    char *text = calloc((size_t)swarm->values.seats + 1, P2PI_SIGNED_CARD_TEXT);
+    char *text = calloc((size_t)swarm->values.seats + 1, P2PI_SIGNED_PEER_RECORD_TEXT);
     size_t used = 0;
 
     for (size_t seat = 0; text != NULL && seat < (size_t)swarm->values.seats; seat++)
         if (p2pi_seats_serial(swarm, seat) > 0)
-            used += (size_t)snprintf(text + used, P2PI_SIGNED_CARD_TEXT + 1, "%s\n", swarm->cards[seat].line);
+            used +=
+                (size_t)snprintf(text + used, P2PI_SIGNED_PEER_RECORD_TEXT + 1, "%s\n", swarm->records[seat].line);
     return text;
 }
 
 /* ---- the file, which may contain peer records of an earlier swarm, or a line truncated by a crash */
 
-/* Merge the peer records in cards_file, if it exists. Invalid lines are ignored. */
+/* Merge the peer records in peer_records_file, if it exists. Invalid lines are ignored. */
 p2p_status
 p2pi_seats_load(p2p_swarm *swarm)
 {
@@ -126,9 +127,9 @@ p2pi_seats_load(p2p_swarm *swarm)
     size_t len;
     p2p_status st;
 
-    if (swarm->cards_file == NULL || (access(swarm->cards_file, F_OK) != 0 && errno == ENOENT))
+    if (swarm->peer_records_file == NULL || (access(swarm->peer_records_file, F_OK) != 0 && errno == ENOENT))
         return P2P_OK;
-    P2P_TRY(p2pi_file_read(swarm->cards_file, FILE_LIMIT, &text, &len));
+    P2P_TRY(p2pi_file_read(swarm->peer_records_file, FILE_LIMIT, &text, &len));
     st = p2pi_seats_take(swarm, (p2pi_span){ (const char *)text, len });
     free(text);
     return st == P2P_EPROTO ? P2P_OK : st;
@@ -139,11 +140,11 @@ static bool
 append_new(const p2p_swarm *swarm, int fd, const char *known)
 {
     for (size_t seat = 0; seat < P2P_SEATS_MAX; seat++) {
-        char line[P2PI_SIGNED_CARD_TEXT + 2];
+        char line[P2PI_SIGNED_PEER_RECORD_TEXT + 2];
 
         if (p2pi_seats_serial(swarm, seat) == 0)
             continue;
-        snprintf(line, sizeof line, "\n%s\n", swarm->cards[seat].line);
+        snprintf(line, sizeof line, "\n%s\n", swarm->records[seat].line);
         if (strstr(known, line) == NULL && (!p2pi_file_put(fd, line, strlen(line)) || fsync(fd) != 0))
             return false;
     }
@@ -153,7 +154,7 @@ append_new(const p2p_swarm *swarm, int fd, const char *known)
 p2p_status
 p2pi_seats_save(const p2p_swarm *swarm)
 {
-    const char *path = swarm->cards_file;
+    const char *path = swarm->peer_records_file;
     uint8_t *known = NULL;
     p2p_status st = P2P_OK;
     size_t len;
@@ -210,17 +211,17 @@ prepare_signing(p2p_swarm *swarm, const p2p_identity *admitter)
 
 /* card NULL empties the seat. */
 static p2p_status
-sign(p2p_swarm *swarm, const p2p_identity *admitter, size_t seat, const p2p_peer *card)
+sign(p2p_swarm *swarm, const p2p_identity *admitter, size_t seat, const p2p_peer *record)
 {
     uint8_t secret[P2PI_SIGNING_SECRET], key[P2PI_SIGNING_PUBLIC], signature[P2PI_SIGNATURE];
-    char line[P2PI_SIGNED_CARD_TEXT], text[P2PI_CARD_TEXT] = "", bytes[SIGNED_MAX];
+    char line[P2PI_SIGNED_PEER_RECORD_TEXT], text[P2PI_PEER_RECORD_TEXT] = "", bytes[SIGNED_MAX];
     p2p_status st;
 
     P2P_TRY(p2pi_signing_keys(admitter, secret, key));
-    if (card != NULL)
-        p2pi_card_format(card, text);
+    if (record != NULL)
+        p2pi_peer_record_format(record, text);
     snprintf(line + BODY_AT, sizeof line - BODY_AT, "%u %u%s%s", (unsigned)seat, p2pi_seats_serial(swarm, seat) + 1,
-             card != NULL ? " " : "", text);
+             record != NULL ? " " : "", text);
     crypto_sign_detached(signature, NULL, (const uint8_t *)bytes, signed_bytes(swarm, line + BODY_AT, bytes), secret);
     sodium_memzero(secret, sizeof secret);
     sodium_bin2hex(line, BODY_AT, signature, sizeof signature);
@@ -243,18 +244,18 @@ p2pi_seats_find(p2p_swarm *swarm, const p2p_identity *admitter, size_t *seat)
 }
 
 p2p_status
-p2pi_seats_check_unique(const p2p_swarm *swarm, const p2p_peer *card)
+p2pi_seats_check_unique(const p2p_swarm *swarm, const p2p_peer *record)
 {
     for (size_t seat = 0; seat < (size_t)swarm->values.seats; seat++) {
         p2p_peer other;
 
-        p2pi_swarm_card(swarm, seat, &other);
+        p2pi_swarm_peer_record(swarm, seat, &other);
         if (p2pi_seats_is_empty(swarm, seat))
             continue;
-        const bool has_same_name = card->name[0] != '\0' && strcmp(card->name, other.name) == 0;
+        const bool has_same_name = record->name[0] != '\0' && strcmp(record->name, other.name) == 0;
         const bool has_same_endpoint =
-            strcmp(card->endpoint, other.endpoint) == 0 && !p2pi_endpoint_is_outbound(card->endpoint);
-        if (strcmp(card->public_key, other.public_key) == 0 || has_same_name || has_same_endpoint)
+            strcmp(record->endpoint, other.endpoint) == 0 && !p2pi_endpoint_is_outbound(record->endpoint);
+        if (strcmp(record->public_key, other.public_key) == 0 || has_same_name || has_same_endpoint)
             return p2p_fail(
                 P2P_EINVAL,
                 "%s has the same key, name or endpoint as the new member: expected all three to be unique",
@@ -264,14 +265,14 @@ p2pi_seats_check_unique(const p2p_swarm *swarm, const p2p_peer *card)
 }
 
 p2p_status
-p2p_swarm_fill_seat(p2p_swarm *self, const p2p_identity *admitter, const p2p_peer *card, size_t *seat)
+p2p_swarm_fill_seat(p2p_swarm *self, const p2p_identity *admitter, const p2p_peer *record, size_t *seat)
 {
     P2PI_NO_CANCEL;
-    if (card == NULL || seat == NULL)
+    if (record == NULL || seat == NULL)
         return p2pi_fail_null(__func__);
     P2P_TRY(p2pi_seats_find(self, admitter, seat));
-    P2P_TRY(p2pi_seats_check_unique(self, card));
-    return sign(self, admitter, *seat, card);
+    P2P_TRY(p2pi_seats_check_unique(self, record));
+    return sign(self, admitter, *seat, record);
 }
 
 p2p_status

@@ -12,16 +12,16 @@
 #define P2PI_SEATS_H
 
 #include "core/base/span.h"
-#include "core/swarm/card_text.h"
-#include "core/swarm/description.h"
+#include "core/swarm/configuration.h"
+#include "core/swarm/peer_record_text.h"
 
 /** Bytes of the longest signed peer record, with a newline or a NUL. */
-enum { P2PI_SIGNED_CARD_TEXT = 160 + P2PI_CARD_TEXT };
+enum { P2PI_SIGNED_PEER_RECORD_TEXT = 160 + P2PI_PEER_RECORD_TEXT };
 
 typedef struct p2pi_seat {
     uint32_t serial; /* 0: the seat has no signed peer record */
-    p2p_peer card;   /* all "" if it empties the seat */
-    char line[P2PI_SIGNED_CARD_TEXT];
+    p2p_peer record; /* all "" if it empties the seat */
+    char line[P2PI_SIGNED_PEER_RECORD_TEXT];
 } p2pi_seat;
 
 /** Returns the serial number of a seat's peer record, or 0. */
@@ -34,7 +34,7 @@ size_t p2pi_seats_members(const p2p_swarm *swarm);
 /** Get the lowest empty seat. Errors: as p2p_swarm_fill_seat. */
 p2p_status p2pi_seats_find(p2p_swarm *swarm, const p2p_identity *admitter, size_t *seat);
 /** P2P_EINVAL if a member already uses the peer record's key, name or endpoint. */
-p2p_status p2pi_seats_check_unique(const p2p_swarm *swarm, const p2p_peer *card);
+p2p_status p2pi_seats_check_unique(const p2p_swarm *swarm, const p2p_peer *record);
 
 /**
  * Merge the new peer records from untrusted text with one record per line, without saving them.
@@ -47,7 +47,7 @@ p2p_status p2pi_seats_copy(p2p_swarm *swarm, const p2p_swarm *from);
 /** Returns all signed peer records in that format, as a string from malloc, or NULL. */
 char *p2pi_seats_text(const p2p_swarm *swarm);
 
-/** Merge the peer records in swarm->cards_file, if that exists. P2P_EIO, P2P_ENOMEM. */
+/** Merge the peer records in swarm->peer_records_file, if that exists. P2P_EIO, P2P_ENOMEM. */
 p2p_status p2pi_seats_load(p2p_swarm *swarm);
 /** Append the peer records missing from that file. Several processes may share it. P2P_EIO, P2P_ENOMEM. */
 p2p_status p2pi_seats_save(const p2p_swarm *swarm);

@@ -2,7 +2,7 @@
 #include "core/swarm/site_graph.h"
 
 #include "core/base/fail.h"
-#include "core/swarm/description.h"
+#include "core/swarm/configuration.h"
 #include "core/topology/site_names.h"
 
 #include <stdio.h>

@@ -2,7 +2,7 @@
 #include "core/swarm/thread_count.h"
 
 #include "core/base/os/os_process.h"
-#include "core/swarm/description.h"
+#include "core/swarm/configuration.h"
 #include "core/transport/endpoint.h"
 
 #include <p2popt/internal/swarm_details.h>

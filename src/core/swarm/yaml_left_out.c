@@ -2,7 +2,7 @@
 #include "core/swarm/swarm_yaml.h"
 
 #include "core/base/left_out.h"
-#include "core/swarm/description.h"
+#include "core/swarm/configuration.h"
 
 p2p_status
 p2pi_swarm_require_yaml(const char *what)

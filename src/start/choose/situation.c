@@ -64,14 +64,14 @@ flags_of_problem(p2p_problem *problem)
     const unsigned convex = P2PI_IF_CONVEX | (p2p_problem_dim(problem) <= HESSIAN_DIM_MAX ? P2PI_IF_HESSIAN : 0);
 
     if (has & (P2P_PROBLEM_CONSENSUS | P2P_PROBLEM_GAME))
-        return flags | (has & P2P_PROBLEM_GAME ? P2PI_IF_GAME : P2PI_IF_AVERAGE);
+        return flags | (has & P2P_PROBLEM_GAME ? P2PI_IF_VI : P2PI_IF_AVERAGE);
     if (traits & P2PI_PROBLEM_PIECEWISE)
         return flags | convex;
     if (traits & P2PI_PROBLEM_SMOOTH)
         return flags | convex | P2PI_IF_SMOOTH;
     if ((has | vtable_flags) &
         P2P_PROBLEM_NEURAL_NETWORK) /* includes neural networks whose step size cannot be estimated */
-        return flags | P2PI_IF_NETWORK;
+        return flags | P2PI_IF_NEURAL_NETWORK;
     return has & (P2P_PROBLEM_NONCONVEX | P2P_PROBLEM_PSEUDO_GRADIENT) ? flags : flags | P2PI_IF_CONVEX;
 }
 
@@ -82,7 +82,7 @@ add_convexity(p2pi_situation *self, p2p_problem *problem)
     double L, mu;
 
     if (p2p_problem_constants(problem, &L, &mu) == P2P_OK && L > 0 && mu > 0)
-        self->flags |= P2PI_IF_STRONG | (self->flags & P2PI_IF_GAME ? 0 : P2PI_IF_CONVEX);
+        self->flags |= P2PI_IF_STRONG | (self->flags & P2PI_IF_VI ? 0 : P2PI_IF_CONVEX);
 }
 
 /* Record the properties of a problem whose rows will be divided among `nodes` nodes. */
@@ -205,9 +205,9 @@ add_keys(p2pi_situation *self, const p2p_swarm *swarm)
     self->flags |= whole ? P2PI_IF_WHOLE : 0;
     self->flags |= batch > 0 ? P2PI_IF_NOISE : 0;
     self->flags |= swarm->values.aggregator.traits & P2P_SPEC_ROBUST ? P2PI_IF_ROBUST : 0;
-    self->flags |= swarm->values.is_service ? 0 : P2PI_IF_FINITE;
+    self->flags |= swarm->values.is_continuous ? 0 : P2PI_IF_FINITE;
     self->flags |= !swarm->values.is_first_order && allows_tree(self, swarm) ? P2PI_IF_TREE : 0;
-    if (batch > 0 || ((self->flags & P2PI_IF_NETWORK) && !p2pi_situation_is_given(self, "batch")))
+    if (batch > 0 || ((self->flags & P2PI_IF_NEURAL_NETWORK) && !p2pi_situation_is_given(self, "batch")))
         self->samples = fmin(self->samples, batch > 0 ? batch : P2PI_NETWORK_BATCH);
     self->flags |= swarm->values.round_duration > 0 ? P2PI_IF_PACED : 0;
     self->flags |= isinf(swarm->values.straggler_seconds) ? 0 : P2PI_IF_SKIPPING;
@@ -257,7 +257,7 @@ add_requirements(p2pi_situation *self, unsigned requirements)
     for (size_t i = 0; i < sizeof pairs / sizeof *pairs; i++)
         if (requirements & pairs[i][0])
             self->flags |= pairs[i][1];
-    if (is_star && (self->flags & (P2PI_IF_ROBUST | P2PI_IF_AVERAGE | P2PI_IF_GAME)) == P2PI_IF_ROBUST)
+    if (is_star && (self->flags & (P2PI_IF_ROBUST | P2PI_IF_AVERAGE | P2PI_IF_VI)) == P2PI_IF_ROBUST)
         self->flags |= P2PI_IF_SERVER;
 }
 
@@ -265,7 +265,7 @@ add_requirements(p2pi_situation *self, unsigned requirements)
 static p2p_status
 add_graph(p2pi_situation *self, const p2p_swarm *swarm)
 {
-    const p2pi_description *v = &swarm->values;
+    const p2pi_configuration *v = &swarm->values;
     p2p_topology *topology;
 
     if (p2pi_situation_topology_is_free(self)) {
@@ -282,7 +282,7 @@ add_graph(p2pi_situation *self, const p2p_swarm *swarm)
 static void
 add_training(p2pi_situation *self)
 {
-    if (self->flags & P2PI_IF_NETWORK)
+    if (self->flags & P2PI_IF_NEURAL_NETWORK)
         self->facts |= P2PI_RUN_NEURAL_NETWORK | (p2pi_situation_is_given(self, "batch") ? 0 : P2PI_RUN_BATCH);
     self->flags |= p2pi_plan_trains(self->facts) ? P2PI_IF_TRAINS : 0;
 }

@@ -12,12 +12,12 @@
 enum {
     /* Requirements. A candidate must accept every one that is set. */
     P2PI_IF_AVERAGE = 1 << 0,
-    P2PI_IF_GAME = 1 << 1,
-    P2PI_IF_NETWORK = 1 << 2,  /* a neural network */
-    P2PI_IF_PROX = 1 << 3,     /* the problem has a set or a 1-norm */
-    P2PI_IF_NOISE = 1 << 4,    /* minibatches, or the application may replace the problem */
-    P2PI_IF_CHANGING = 1 << 5, /* the edges change with the round, or are directed */
-    P2PI_IF_PUSH = 1 << 6,     /* only the columns of W sum to 1 */
+    P2PI_IF_VI = 1 << 1,
+    P2PI_IF_NEURAL_NETWORK = 1 << 2, /* a neural network */
+    P2PI_IF_PROX = 1 << 3,           /* the problem has a set or a 1-norm */
+    P2PI_IF_NOISE = 1 << 4,          /* minibatches, or the application may replace the problem */
+    P2PI_IF_CHANGING = 1 << 5,       /* the edges change with the round, or are directed */
+    P2PI_IF_PUSH = 1 << 6,           /* only the columns of W sum to 1 */
     P2PI_IF_CHANNEL = 1 << 7,
     P2PI_IF_ROBUST = 1 << 8,
     P2PI_IF_SERVER = 1 << 9,    /* only the root of a given star has enough vectors for the robust aggregator */

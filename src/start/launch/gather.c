@@ -2,7 +2,7 @@
 #include "start/launch/gather.h"
 
 #include "core/base/fail.h"
-#include "core/swarm/card_text.h"
+#include "core/swarm/peer_record_text.h"
 #include "start/launch/launcher.h"
 
 #include <sodium.h>
@@ -13,7 +13,7 @@
 /* One rank's contribution. The note, which holds rank 0's settings, is sent later and authenticated by its hash. */
 typedef struct {
     char place[32]; /* "p2popt RANK/NODES" */
-    char card[P2PI_CARD_TEXT];
+    char record[P2PI_PEER_RECORD_TEXT];
     uint8_t note_length[2]; /* little-endian */
     uint8_t note_hash[crypto_generichash_BYTES];
     uint8_t mac[crypto_auth_BYTES]; /* zeros without a secret */
@@ -43,7 +43,7 @@ write_mac(rank_record *r, const char *secret)
 }
 
 static p2p_status
-read_record(const rank_record *r, size_t rank, size_t nodes, const char *secret, p2p_peer *card)
+read_record(const rank_record *r, size_t rank, size_t nodes, const char *secret, p2p_peer *record)
 {
     rank_record expected = *r;
 
@@ -58,7 +58,7 @@ read_record(const rank_record *r, size_t rank, size_t nodes, const char *secret,
         return p2p_fail(P2P_EREFUSED,
                         "the peer record of rank %zu is not authentic: expected the same P2POPT_SECRET at all ranks",
                         rank);
-    if (p2pi_card_parse(card, r->card, strnlen(r->card, sizeof r->card)) != P2P_OK)
+    if (p2pi_peer_record_parse(record, r->record, strnlen(r->record, sizeof r->record)) != P2P_OK)
         return p2pi_fail_context(P2P_EPROTO, "rank %zu", rank);
     return P2P_OK;
 }
@@ -94,7 +94,8 @@ broadcast_note(const p2pi_launch_group *group, const rank_record *first, char no
 
 /* Collect every rank's peer record in `cards`, and copy the text `note` from rank 0 to the others. */
 p2p_status
-p2pi_gather_cards(const p2pi_launch_group *group, const p2p_peer *own, char note[P2PI_NOTE_SIZE], p2p_peer *cards)
+p2pi_gather_peer_records(const p2pi_launch_group *group, const p2p_peer *own, char note[P2PI_NOTE_SIZE],
+                         p2p_peer *records)
 {
     const size_t length = strlen(note);
     rank_record mine = { .note_length = { length & 255, (length >> 8) & 255 } }, *all;
@@ -105,12 +106,12 @@ p2pi_gather_cards(const p2pi_launch_group *group, const p2p_peer *own, char note
     if ((all = calloc(group->nodes, sizeof *all)) == NULL)
         return p2pi_fail_memory("launch", group->nodes * sizeof *all);
     write_place(&mine, group->rank, group->nodes);
-    p2pi_card_format(own, mine.card);
+    p2pi_peer_record_format(own, mine.record);
     crypto_generichash(mine.note_hash, sizeof mine.note_hash, (const uint8_t *)note, length, NULL, 0);
     write_mac(&mine, secret);
     st = P2PI_CALLBACK(group->gather(group->user, &mine, sizeof mine, all));
     for (size_t rank = 0; st == P2P_OK && rank < group->nodes; rank++)
-        st = read_record(&all[rank], rank, group->nodes, secret, &cards[rank]);
+        st = read_record(&all[rank], rank, group->nodes, secret, &records[rank]);
     if (st == P2P_OK && memcmp(&all[group->rank], &mine, sizeof mine) != 0)
         st = p2p_fail(
             P2P_EPROTO,

@@ -2,7 +2,7 @@
 #ifndef P2PI_GATHER_H
 #define P2PI_GATHER_H
 
-#include "core/swarm/description.h"
+#include "core/swarm/configuration.h"
 
 #include <p2popt/launch.h>
 #include <p2popt/swarm.h>
@@ -21,7 +21,7 @@ typedef struct {
  * @param cards receives the peer record of each rank.
  * @return as p2p_swarm_bootstrap_allgather.
  */
-p2p_status p2pi_gather_cards(const p2pi_launch_group *group, const p2p_peer *own, char note[P2PI_NOTE_SIZE],
-                             p2p_peer *cards);
+p2p_status p2pi_gather_peer_records(const p2pi_launch_group *group, const p2p_peer *own, char note[P2PI_NOTE_SIZE],
+                                    p2p_peer *records);
 
 #endif

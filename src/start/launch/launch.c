@@ -53,7 +53,7 @@ read_arguments(start *self, p2p_swarm *swarm, const p2p_launch *launch)
 
 /* The name of a node shows its machine in logs. The rank makes it unique. */
 static p2p_status
-make_card(start *self)
+make_peer_record(start *self)
 {
     char endpoint[P2PI_LISTENER_ENDPOINT], host[256] = "", name[P2P_NAME_MAX];
     p2p_launch *launch = &self->launch;
@@ -68,7 +68,7 @@ make_card(start *self)
     gethostname(host, sizeof host - 1);
     host[strcspn(host, ".")] = '\0';
     snprintf(name, sizeof name, "%.50s/%u", host, (unsigned)self->group.rank);
-    return p2pi_card_make(&self->own, name, endpoint, &launch->identity);
+    return p2pi_peer_record_make(&self->own, name, endpoint, &launch->identity);
 }
 
 /* At rank 0, let the application prepare the settings, and list the explicit ones for the other ranks. */
@@ -103,19 +103,20 @@ read_note(start *self)
 }
 
 static p2p_status
-exchange_cards(start *self)
+exchange_peer_records(start *self)
 {
-    p2p_peer *cards = calloc(self->group.nodes, sizeof *cards);
+    p2p_peer *records = calloc(self->group.nodes, sizeof *records);
     p2p_status st;
 
-    if (cards == NULL)
-        return p2pi_fail_memory("launch", self->group.nodes * sizeof *cards);
-    st = self->group.gather == NULL ? p2pi_meeting_address_cards(&self->meeting, &self->own, self->note, cards)
-                                    : p2pi_gather_cards(&self->group, &self->own, self->note, cards);
+    if (records == NULL)
+        return p2pi_fail_memory("launch", self->group.nodes * sizeof *records);
+    st = self->group.gather == NULL
+             ? p2pi_meeting_address_peer_records(&self->meeting, &self->own, self->note, records)
+             : p2pi_gather_peer_records(&self->group, &self->own, self->note, records);
     for (size_t rank = 0; st == P2P_OK && rank < self->group.nodes; rank++)
-        st = p2pi_swarm_add_card(self->swarm, &cards[rank]);
+        st = p2pi_swarm_add_peer_record(self->swarm, &records[rank]);
     self->swarm->is_launched = 1;
-    free(cards);
+    free(records);
     return st;
 }
 
@@ -128,11 +129,11 @@ launch_rank(start *self, p2p_launch *results)
     if (nodes > P2PI_RANKS_MAX || rank >= nodes)
         return p2p_fail(P2P_EINVAL, "rank %zu of %zu: expected 1 to %d ranks, counted from 0", rank, nodes,
                         P2PI_RANKS_MAX);
-    st = make_card(self);
+    st = make_peer_record(self);
     if (st == P2P_OK && rank == 0 && self->launch.prepare != NULL)
         st = write_note(self);
     if (st == P2P_OK)
-        st = exchange_cards(self);
+        st = exchange_peer_records(self);
     if (st == P2P_OK && rank != 0)
         st = read_note(self);
     if (st == P2P_OK) {
@@ -210,10 +211,10 @@ p2p_swarm_copy_nodes(p2p_swarm *swarm, const p2p_swarm *from)
         return p2pi_fail_null(__func__);
     P2P_TRY(check_empty(swarm));
     for (size_t rank = 0; rank < from->count; rank++) {
-        p2p_peer card;
+        p2p_peer record;
 
-        p2pi_swarm_founder(from, rank, &card);
-        P2P_TRY(p2pi_swarm_add_card(swarm, &card));
+        p2pi_swarm_founder(from, rank, &record);
+        P2P_TRY(p2pi_swarm_add_peer_record(swarm, &record));
     }
     swarm->is_launched = from->is_launched;
     return p2pi_seats_copy(swarm, from);

@@ -77,15 +77,15 @@ forward_warning(void *user, int level, size_t rank, const char *line)
 }
 
 p2p_status
-p2pi_meeting_address_cards(const p2pi_meeting_address *self, const p2p_peer *own, char note[P2PI_NOTE_SIZE],
-                           p2p_peer *cards)
+p2pi_meeting_address_peer_records(const p2pi_meeting_address *self, const p2p_peer *own, char note[P2PI_NOTE_SIZE],
+                                  p2p_peer *records)
 {
     char *received = NULL;
     p2pi_secret_meeting meeting = { .address = self->endpoint,
                                     .rank = self->rank,
                                     .nodes = self->nodes,
                                     .identity = &self->launch->identity,
-                                    .card = own,
+                                    .record = own,
                                     .seconds = self->seconds,
                                     .note = note,
                                     .note_out = &received,
@@ -94,7 +94,7 @@ p2pi_meeting_address_cards(const p2pi_meeting_address *self, const p2p_peer *own
     p2p_status st = p2pi_launcher_secret(&meeting.secret);
 
     if (st == P2P_OK)
-        st = p2pi_meet_with_secret(&meeting, cards);
+        st = p2pi_meet_with_secret(&meeting, records);
     if (st == P2P_OK && received != NULL && snprintf(note, P2PI_NOTE_SIZE, "%s", received) >= P2PI_NOTE_SIZE)
         st = p2p_fail(P2P_EPROTO, "rank 0 sent %zu bytes of settings: expected fewer", strlen(received));
     free(received);

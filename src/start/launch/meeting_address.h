@@ -22,8 +22,8 @@ typedef struct {
 p2p_status p2pi_meeting_address_find(p2pi_meeting_address *self, const p2p_launcher *launcher,
                                      const p2p_launch *launch, double seconds);
 
-/** As p2pi_gather_cards. */
-p2p_status p2pi_meeting_address_cards(const p2pi_meeting_address *self, const p2p_peer *own,
-                                      char note[P2PI_NOTE_SIZE], p2p_peer *cards);
+/** As p2pi_gather_peer_records. */
+p2p_status p2pi_meeting_address_peer_records(const p2pi_meeting_address *self, const p2p_peer *own,
+                                             char note[P2PI_NOTE_SIZE], p2p_peer *records);
 
 #endif

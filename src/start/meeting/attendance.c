@@ -6,7 +6,7 @@
 
 #include "core/transport/endpoint.h"
 #include "start/meeting/meeting_log.h"
-#include "start/meeting/own_card.h"
+#include "start/meeting/own_peer_record.h"
 
 #include <p2popt/internal/swarm_details.h>
 #include <sodium.h>
@@ -22,16 +22,16 @@ static p2p_status
 check_members(const p2pi_attendance *self)
 {
     const p2pi_meeting_proposal *p = &self->proposal;
-    p2p_peer card;
+    p2p_peer record;
 
     if (p->swarm == NULL)
         return p2p_fail(P2P_EPROTO, "the inviter's proposal has no members");
-    p2pi_swarm_card(p->swarm, p->rank, &card);
-    if ((!p->is_late || self->step == P2PI_STEP_PROMISE) && !p2pi_card_is_same_site(&card, &self->card))
+    p2pi_swarm_peer_record(p->swarm, p->rank, &record);
+    if ((!p->is_late || self->step == P2PI_STEP_PROMISE) && !p2pi_peer_record_is_same_site(&record, &self->record))
         return p2p_fail(P2P_EPROTO, "the members from %s do not include this site as node %zu", self->ticket.address,
                         p->rank);
-    p2pi_swarm_card(p->swarm, 0, &card);
-    if (strcmp(card.public_key, self->ticket.key) != 0)
+    p2pi_swarm_peer_record(p->swarm, 0, &record);
+    if (strcmp(record.public_key, self->ticket.key) != 0)
         return p2p_fail(P2P_EPROTO, "the members from %s do not include the inviter", self->ticket.address);
     return P2P_OK;
 }
@@ -44,7 +44,7 @@ light_beacon(p2pi_attendance *self)
 
     if (self->edges.beacon != NULL || m->listen_fd <= 0)
         return P2P_OK;
-    return p2pi_beacon_start(&self->edges.beacon, m->listen_fd, m->listen != NULL ? m->listen : self->card.endpoint,
+    return p2pi_beacon_start(&self->edges.beacon, m->listen_fd, m->listen != NULL ? m->listen : self->record.endpoint,
                              m->identity->public_key);
 }
 
@@ -117,7 +117,7 @@ start(p2pi_attendance *self, p2p_swarm **out)
     const p2p_status st = p2pi_proposal_conclude(&self->proposal, out);
 
     p2pi_edge_test_close(&self->edges);
-    if (st == P2P_OK && strcmp(p2p_swarm_endpoint(*out, self->proposal.rank), self->card.endpoint) != 0)
+    if (st == P2P_OK && strcmp(p2p_swarm_endpoint(*out, self->proposal.rank), self->record.endpoint) != 0)
         p2pi_meeting_close_port(&self->meeting);
     return st;
 }
@@ -127,9 +127,9 @@ static p2p_status
 conclude_visit(p2pi_attendance *self, p2p_status st, p2p_swarm **out)
 {
     P2P_TRY(st);
-    if (self->last.has_cards && self->step != P2PI_STEP_PROMISE)
+    if (self->last.has_peer_records && self->step != P2PI_STEP_PROMISE)
         return p2p_fail(P2P_EPROTO, "the inviter is starting the swarm, but this site has not agreed");
-    if (self->last.has_cards)
+    if (self->last.has_peer_records)
         return start(self, out);
     if (has_missed_start(self)) {
         p2pi_meeting_log(&self->meeting, P2P_LOG_NOTICE, "the meeting has ended, and the other nodes are running");
@@ -158,19 +158,19 @@ p2pi_attendance_visit(p2pi_attendance *self, bool waits_for_inviter, p2p_swarm *
     const double timeout = p2pi_endpoint_is_relay(self->ticket.address) ? AT_RELAY : AT_PORT;
     const p2pi_visit visit = { .meeting = &self->meeting,
                                .ticket = &self->ticket,
-                               .card = self->card,
+                               .record = self->record,
                                .seconds = waits_for_inviter ? timeout : 0,
                                .consider = consider,
                                .user = self,
                                .edges = &self->edges,
                                .misses_inviter = self->misses_inviter,
                                .log = &self->last };
-    p2p_peer *cards = NULL;
+    p2p_peer *records = NULL;
     p2p_status st = watch_if_in_doubt(self);
 
     if (st == P2P_OK)
-        st = p2pi_visit_run(&visit, &cards);
-    free(cards); /* those of the proposal count, because this site has agreed to them */
+        st = p2pi_visit_run(&visit, &records);
+    free(records); /* those of the proposal count, because this site has agreed to them */
     if (self->last.refusal != P2PI_ADMITTED && self->last.refusal != P2PI_REFUSED_DUPLICATE)
         p2pi_journal_remove(&self->journal);
     return conclude_visit(self, st, out);

@@ -14,7 +14,7 @@
 typedef struct {
     p2p_invitation_config meeting;
     p2pi_ticket ticket; /* set it before a visit */
-    p2p_peer card;      /* set it before a visit */
+    p2p_peer record;    /* set it before a visit */
 
     p2pi_journal journal;
     p2pi_meeting_proposal proposal;

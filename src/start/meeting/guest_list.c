@@ -55,8 +55,9 @@ p2pi_guest_list_label(const p2pi_guest_list *self, size_t rank)
 {
     p2p_node_label label;
 
-    if (self->cards[rank].name[0] != '\0')
-        snprintf(label.s, sizeof label.s, "node %zu (%s)", p2pi_guest_list_rank(self, rank), self->cards[rank].name);
+    if (self->records[rank].name[0] != '\0')
+        snprintf(label.s, sizeof label.s, "node %zu (%s)", p2pi_guest_list_rank(self, rank),
+                 self->records[rank].name);
     else
         snprintf(label.s, sizeof label.s, "node %zu", p2pi_guest_list_rank(self, rank));
     return label;
@@ -205,7 +206,7 @@ p2pi_guest_list_remove(p2pi_guest_list *self, size_t rank, p2pi_admission refusa
 
     cancel_ticket(&place->used, refusal);
     *place = (p2pi_place){ .open = place->open };
-    memset(&self->cards[rank], 0, sizeof *self->cards);
+    memset(&self->records[rank], 0, sizeof *self->records);
     self->roster++;
     self->changes++;
 }
@@ -240,24 +241,24 @@ conflict(const p2p_peer *a, const p2p_peer *b)
  * conflicting record is removed or changed instead.
  */
 static bool
-claim(p2pi_guest_list *self, size_t rank, const p2p_peer *card)
+claim(p2pi_guest_list *self, size_t rank, const p2p_peer *record)
 {
     for (size_t seat = 0; seat < p2p_swarm_size(self->members); seat++) {
         p2p_peer member;
 
-        p2pi_swarm_card(self->members, seat, &member);
-        if (conflict(&member, card))
+        p2pi_swarm_peer_record(self->members, seat, &member);
+        if (conflict(&member, record))
             return false;
     }
     for (size_t i = 0; i < self->nodes; i++) {
-        if (i == rank || !conflict(&self->cards[i], card))
+        if (i == rank || !conflict(&self->records[i], record))
             continue;
         if (i == 0 || !self->places[i].is_absent)
             return false;
-        if (self->secret != NULL || strcmp(self->cards[i].public_key, card->public_key) == 0)
+        if (self->secret != NULL || strcmp(self->records[i].public_key, record->public_key) == 0)
             p2pi_guest_list_remove(self, i, P2PI_REFUSED_WITHDRAWN);
         else
-            strcpy(self->cards[i].endpoint, "nat"); /* until it returns with another port */
+            strcpy(self->records[i].endpoint, "nat"); /* until it returns with another port */
     }
     return true;
 }
@@ -266,22 +267,22 @@ static bool
 has_name(const p2pi_guest_list *self, const char *name)
 {
     for (size_t i = 0; i < self->nodes; i++)
-        if (strcmp(self->cards[i].name, name) == 0)
+        if (strcmp(self->records[i].name, name) == 0)
             return true;
     return false;
 }
 
 /* Sites on one machine have the same default name. The rank is appended if it fits. */
 static void
-enter_card(p2pi_guest_list *self, size_t rank, p2p_peer card)
+enter_peer_record(p2pi_guest_list *self, size_t rank, p2p_peer record)
 {
-    char longer[2 * sizeof card.name];
+    char longer[2 * sizeof record.name];
 
-    if (card.name[0] != '\0' && has_name(self, card.name)) {
-        snprintf(longer, sizeof longer, "%s-%zu", card.name, rank);
-        strcpy(card.name, strlen(longer) < sizeof card.name && !has_name(self, longer) ? longer : "");
+    if (record.name[0] != '\0' && has_name(self, record.name)) {
+        snprintf(longer, sizeof longer, "%s-%zu", record.name, rank);
+        strcpy(record.name, strlen(longer) < sizeof record.name && !has_name(self, longer) ? longer : "");
     }
-    self->cards[rank] = card;
+    self->records[rank] = record;
 }
 
 /* Give an available place to a new guest, replacing any previous one and using up the open ticket. */
@@ -292,31 +293,31 @@ arrive(p2pi_guest_list *self, size_t rank, const p2pi_knock *knock)
 
     if (!is_available(place))
         return P2PI_REFUSED_WITHDRAWN;
-    if (!claim(self, rank, &knock->card))
+    if (!claim(self, rank, &knock->record))
         return P2PI_REFUSED_DUPLICATE;
     p2pi_guest_list_remove(self, rank, P2PI_REFUSED_WITHDRAWN);
     place->serial = ++self->arrivals;
     place->used = place->open;
     cancel_ticket(&place->open, P2PI_REFUSED_USED);
-    enter_card(self, rank, knock->card);
+    enter_peer_record(self, rank, knock->record);
     return P2PI_ADMITTED;
 }
 
 static bool
 holds_place(const p2pi_guest_list *self, size_t rank, const p2pi_knock *knock)
 {
-    return strcmp(self->cards[rank].public_key, knock->card.public_key) == 0;
+    return strcmp(self->records[rank].public_key, knock->record.public_key) == 0;
 }
 
 /* A guest that returns may have another address. */
 static p2pi_admission
-readmit(p2pi_guest_list *self, size_t rank, const p2p_peer *card)
+readmit(p2pi_guest_list *self, size_t rank, const p2p_peer *record)
 {
-    if (strcmp(self->cards[rank].endpoint, card->endpoint) == 0)
+    if (strcmp(self->records[rank].endpoint, record->endpoint) == 0)
         return P2PI_ADMITTED;
-    if (!claim(self, rank, card))
+    if (!claim(self, rank, record))
         return P2PI_REFUSED_DUPLICATE;
-    strcpy(self->cards[rank].endpoint, card->endpoint);
+    strcpy(self->records[rank].endpoint, record->endpoint);
     self->roster++;
     self->changes++;
     return P2PI_ADMITTED;
@@ -333,7 +334,7 @@ admit_by_ticket(p2pi_guest_list *self, const p2pi_knock *knock, double now, size
     *rank = ticket->rank;
     if (ticket->fate != P2PI_ADMITTED)
         return ticket == self->places[*rank].used && holds_place(self, *rank, knock)
-                   ? readmit(self, *rank, &knock->card)
+                   ? readmit(self, *rank, &knock->record)
                    : ticket->fate;
     return now < ticket->expiry ? arrive(self, *rank, knock) : P2PI_REFUSED_EXPIRED;
 }

@@ -38,7 +38,7 @@ typedef struct {
 /** Set the first six members, and zero the others. */
 typedef struct {
     const p2p_invitation_config *meeting; /* for its log and its lifetime */
-    p2p_peer *cards;                      /* one peer record per rank, zeroed if the rank has no guest */
+    p2p_peer *records;                    /* one peer record per rank, zeroed if the rank has no guest */
     size_t nodes;
     const p2p_swarm *members; /* the running swarm that the single guest is joining; NULL for a new swarm */
     size_t seat;              /* of that guest */

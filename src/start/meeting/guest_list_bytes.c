@@ -10,7 +10,7 @@
 
 #include <stdlib.h>
 
-enum { TICKET_BYTES = P2PI_SECRET_BYTES + 13, PLACE_BYTES = 9 + P2PI_CARD_TEXT };
+enum { TICKET_BYTES = P2PI_SECRET_BYTES + 13, PLACE_BYTES = 9 + P2PI_PEER_RECORD_TEXT };
 
 uint8_t *
 p2pi_guest_list_encode(const p2pi_guest_list *self, size_t *len)
@@ -31,15 +31,15 @@ p2pi_guest_list_encode(const p2pi_guest_list *self, size_t *len)
     }
     for (size_t rank = 1; rank < self->nodes; rank++) {
         const p2pi_place *place = &self->places[rank];
-        char card[P2PI_CARD_TEXT];
+        char record[P2PI_PEER_RECORD_TEXT];
 
         p2pi_write_uint(&w, place->used != NULL ? 1 + (size_t)(place->used - self->tickets) : 0, 4);
         if (place->used == NULL)
             continue;
-        p2pi_card_format(&self->cards[rank], card);
+        p2pi_peer_record_format(&self->records[rank], record);
         p2pi_write_uint(&w, (uint64_t)place->is_approved, 1);
-        p2pi_write_uint(&w, strlen(card), 4);
-        p2pi_write_bytes(&w, card, strlen(card));
+        p2pi_write_uint(&w, strlen(record), 4);
+        p2pi_write_bytes(&w, record, strlen(record));
     }
     *len = (size_t)(w.at - bytes);
     return bytes;
@@ -69,7 +69,7 @@ read_place(p2pi_guest_list *self, p2pi_reader *r, size_t rank, double now)
 {
     p2pi_place *place = &self->places[rank];
     const uint64_t used = p2pi_read_uint(r, 4);
-    const uint8_t *card;
+    const uint8_t *record;
     size_t len;
 
     if (used == 0 || used > self->issued)
@@ -80,8 +80,8 @@ read_place(p2pi_guest_list *self, p2pi_reader *r, size_t rank, double now)
     place->heard = now;
     place->is_approved = p2pi_read_uint(r, 1) != 0;
     len = (size_t)p2pi_read_uint(r, 4);
-    card = p2pi_read_bytes(r, len);
-    return card != NULL && p2pi_card_parse(&self->cards[rank], (const char *)card, len) == P2P_OK;
+    record = p2pi_read_bytes(r, len);
+    return record != NULL && p2pi_peer_record_parse(&self->records[rank], (const char *)record, len) == P2P_OK;
 }
 
 bool

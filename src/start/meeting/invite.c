@@ -1,11 +1,11 @@
 /* Implements p2p_swarm_invite by combining the inviter's message loop (reception.h) with the agreement (agenda.h). */
 #include "core/base/fail.h"
 #include "core/base/host.h"
-#include "core/swarm/description.h"
+#include "core/swarm/configuration.h"
 #include "core/transport/endpoint.h"
 #include "start/meeting/agenda.h"
 #include "start/meeting/meeting_log.h"
-#include "start/meeting/own_card.h"
+#include "start/meeting/own_peer_record.h"
 #include "start/meeting/reception.h"
 
 #include <p2popt/internal/swarm_details.h>
@@ -83,12 +83,12 @@ open_door(invitation *self)
     p2p_invitation_config *m = &self->meeting;
     p2pi_reception *r = &self->reception;
     char *address = r->ticket.address;
-    p2p_peer *own = &r->cards[0];
+    p2p_peer *own = &r->records[0];
 
     snprintf(address, sizeof r->ticket.address, "relay://%s", m->relay != NULL ? m->relay : "");
     if (m->relay != NULL && !p2pi_ticket_is_address(address))
         return p2p_fail(P2P_EINVAL, "relay \"%.80s\": expected HOST:PORT", m->relay);
-    P2P_TRY(p2pi_own_card(own, m, m->relay != NULL ? address : NULL, self->journal.endpoint));
+    P2P_TRY(p2pi_own_peer_record(own, m, m->relay != NULL ? address : NULL, self->journal.endpoint));
     if (m->relay == NULL)
         strcpy(address, own->endpoint);
     strcpy(r->ticket.key, own->public_key);
@@ -104,8 +104,8 @@ take_place(invitation *self, size_t guests)
     const char *address = r->ticket.address;
 
     r->nodes = 1 + guests;
-    if ((r->cards = calloc(r->nodes, sizeof *r->cards)) == NULL)
-        return p2pi_fail_memory("meeting", r->nodes * sizeof *r->cards);
+    if ((r->records = calloc(r->nodes, sizeof *r->records)) == NULL)
+        return p2pi_fail_memory("meeting", r->nodes * sizeof *r->records);
     P2P_TRY(open_journal(self));
     P2P_TRY(open_door(self));
     if (self->journal.is_continued && !p2pi_endpoint_is_relay(address) &&
@@ -114,11 +114,11 @@ take_place(invitation *self, size_t guests)
                         "the tickets name %s, but this site is now at %s: give that host and free its port, or "
                         "delete %s to start over",
                         self->journal.endpoint, address, m->journal);
-    strcpy(self->journal.endpoint, r->cards[0].endpoint);
+    strcpy(self->journal.endpoint, r->records[0].endpoint);
     if (!p2pi_endpoint_is_relay(address) || m->listen_fd <= 0)
         return P2P_OK;
     return p2pi_beacon_start(&self->agenda.edges.beacon, m->listen_fd,
-                             m->listen != NULL ? m->listen : r->cards[0].endpoint, m->identity->public_key);
+                             m->listen != NULL ? m->listen : r->records[0].endpoint, m->identity->public_key);
 }
 
 /*
@@ -136,7 +136,7 @@ decide(invitation *self, p2p_swarm **out)
         st = p2pi_proposal_conclude(proposal, out);
     if (p2pi_reception_is_over(st))
         p2pi_journal_remove(&self->journal);
-    if (st == P2P_OK && strcmp(p2p_swarm_endpoint(*out, 0), self->reception.cards[0].endpoint) != 0)
+    if (st == P2P_OK && strcmp(p2p_swarm_endpoint(*out, 0), self->reception.records[0].endpoint) != 0)
         p2pi_meeting_close_port(&self->meeting);
     return st;
 }
@@ -166,6 +166,6 @@ p2p_swarm_invite(p2p_swarm **out, const p2p_swarm *settings, size_t guests, p2p_
     p2pi_agenda_close(&self.agenda);
     p2pi_journal_close(&self.journal);
     p2p_swarm_destroy(&self.settings);
-    free(self.reception.cards);
+    free(self.reception.records);
     return p2pi_meeting_conclude(meeting, &self.meeting, out, st);
 }

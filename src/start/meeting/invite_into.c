@@ -8,7 +8,7 @@
 #include "core/transport/endpoint.h"
 #include "start/meeting/meeting_log.h"
 #include "start/meeting/offer.h"
-#include "start/meeting/own_card.h"
+#include "start/meeting/own_peer_record.h"
 #include "start/meeting/proposal.h"
 #include "start/meeting/reception.h"
 
@@ -27,7 +27,7 @@ typedef struct {
     uint32_t columns; /* their digest */
     bool is_signed;
     uint64_t roster; /* version of the guest list when the peer record was signed */
-    p2p_peer cards[2];
+    p2p_peer records[2];
     p2pi_reception reception;
 } late_invitation;
 
@@ -47,16 +47,16 @@ publish_proposal(late_invitation *self, p2pi_guest_list *list, p2pi_step step)
  * so a duplicate name gets the seat as a suffix, or is dropped if that does not help.
  */
 static p2p_status
-sign_card(late_invitation *self, p2p_peer card)
+sign_peer_record(late_invitation *self, p2p_peer record)
 {
-    char longer[2 * sizeof card.name];
+    char longer[2 * sizeof record.name];
 
-    snprintf(longer, sizeof longer, "%s-%zu", card.name, self->seat);
-    if (p2pi_seats_check_unique(self->swarm, &card) != P2P_OK && strlen(longer) < sizeof card.name)
-        strcpy(card.name, longer);
-    if (p2pi_seats_check_unique(self->swarm, &card) != P2P_OK)
-        card.name[0] = '\0';
-    return p2p_swarm_fill_seat(self->swarm, self->meeting.identity, &card, &self->seat);
+    snprintf(longer, sizeof longer, "%s-%zu", record.name, self->seat);
+    if (p2pi_seats_check_unique(self->swarm, &record) != P2P_OK && strlen(longer) < sizeof record.name)
+        strcpy(record.name, longer);
+    if (p2pi_seats_check_unique(self->swarm, &record) != P2P_OK)
+        record.name[0] = '\0';
+    return p2p_swarm_fill_seat(self->swarm, self->meeting.identity, &record, &self->seat);
 }
 
 /*
@@ -78,7 +78,7 @@ lead(void *user, p2pi_guest_list *list, bool *is_done)
     *is_done = self->is_signed;
     if (self->is_signed)
         return P2P_OK;
-    P2P_TRY(sign_card(self, self->cards[1]));
+    P2P_TRY(sign_peer_record(self, self->records[1]));
     self->is_signed = true;
     self->roster = list->roster;
     return publish_proposal(self, list, P2PI_STEP_PROMISE);
@@ -102,14 +102,14 @@ open_door(late_invitation *self)
     p2pi_ticket *ticket = &self->reception.ticket;
     p2p_peer door;
 
-    p2pi_swarm_card(self->swarm, 0, &self->cards[0]);
-    if (strcmp(self->cards[0].public_key, m->identity->public_key) != 0)
+    p2pi_swarm_peer_record(self->swarm, 0, &self->records[0]);
+    if (strcmp(self->records[0].public_key, m->identity->public_key) != 0)
         return p2p_fail(P2P_EINVAL, "key %.40s: expected the key of node 0", m->identity->public_key);
     strcpy(ticket->key, m->identity->public_key);
     if (m->relay != NULL)
         snprintf(ticket->address, sizeof ticket->address, "relay://%s", m->relay);
     else
-        snprintf(ticket->address, sizeof ticket->address, "%s", self->cards[0].endpoint);
+        snprintf(ticket->address, sizeof ticket->address, "%s", self->records[0].endpoint);
     if (m->host == NULL && !p2pi_ticket_is_address(ticket->address))
         return p2p_fail(P2P_EINVAL, "no guest can reach %.80s: expected a `relay` as HOST:PORT, or a `host`",
                         ticket->address);
@@ -119,7 +119,7 @@ open_door(late_invitation *self)
         move_port(ticket->address, sizeof ticket->address);
         m->host = ticket->address + strlen("tcp://");
     }
-    P2P_TRY(p2pi_own_card(&door, m, NULL, ""));
+    P2P_TRY(p2pi_own_peer_record(&door, m, NULL, ""));
     strcpy(ticket->address, door.endpoint);
     return P2P_OK;
 }
@@ -149,7 +149,7 @@ p2p_swarm_invite_into(p2p_swarm *swarm, p2p_invitation_config *meeting)
     P2PI_NO_CANCEL;
     late_invitation self = { .swarm = swarm,
                              .reception = { .meeting = &self.meeting,
-                                            .cards = self.cards,
+                                            .records = self.records,
                                             .nodes = 2,
                                             .seconds = P2PI_INVITATION_SECONDS,
                                             .lead = lead,

@@ -1,12 +1,12 @@
 /* Implements p2p_swarm_join on top of the guest's side of a meeting (attendance.h). */
 #include "core/base/clock.h"
 #include "core/base/host.h"
-#include "core/swarm/description.h"
+#include "core/swarm/configuration.h"
 #include "start/meeting/attendance.h"
 #include "start/meeting/meeting_code.h"
 #include "start/meeting/meeting_log.h"
 #include "start/meeting/offer.h"
-#include "start/meeting/own_card.h"
+#include "start/meeting/own_peer_record.h"
 
 #include <p2popt/internal/units.h>
 #include <string.h>
@@ -43,14 +43,15 @@ visit_with_free_port(p2pi_attendance *self, int waits_for_inviter, p2p_swarm **o
     p2p_status st;
 
     do {
-        if (strcmp(self->journal.endpoint, self->card.endpoint) != 0) {
-            strcpy(self->journal.endpoint, self->card.endpoint);
+        if (strcmp(self->journal.endpoint, self->record.endpoint) != 0) {
+            strcpy(self->journal.endpoint, self->record.endpoint);
             P2P_TRY(p2pi_journal_save(&self->journal));
         }
         st = p2pi_attendance_visit(self, waits_for_inviter, out);
         if (self->last.refusal == P2PI_REFUSED_DUPLICATE)
             p2pi_edge_test_close(&self->edges); /* its beacon has the port */
-    } while (self->last.refusal == P2PI_REFUSED_DUPLICATE && p2pi_own_card_move(&self->card, &self->meeting));
+    } while (self->last.refusal == P2PI_REFUSED_DUPLICATE &&
+             p2pi_own_peer_record_move(&self->record, &self->meeting));
     return st;
 }
 
@@ -91,7 +92,7 @@ join(p2pi_attendance *self, p2p_swarm **out)
 
     P2P_TRY(p2pi_attendance_open(self, code.s, self->meeting.data));
     P2P_TRY(check_ticket(self));
-    P2P_TRY(p2pi_own_card(&self->card, &self->meeting, self->ticket.address, self->journal.endpoint));
+    P2P_TRY(p2pi_own_peer_record(&self->record, &self->meeting, self->ticket.address, self->journal.endpoint));
     if (self->journal.is_continued)
         p2pi_meeting_log(&self->meeting, P2P_LOG_NOTICE, "continuing the meeting of %s", self->journal.path);
     p2pi_meeting_log(&self->meeting, P2P_LOG_NOTICE, "pair code %s: the inviter must see this code to approve",

@@ -12,7 +12,7 @@ libinternal_la_SOURCES += \
 	%D%/meeting_log.c %D%/meeting_log.h \
 	%D%/meeting_message.c %D%/meeting_message.h \
 	%D%/offer.c %D%/offer.h \
-	%D%/own_card.c %D%/own_card.h \
+	%D%/own_peer_record.c %D%/own_peer_record.h \
 	%D%/probe.c %D%/probe.h \
 	%D%/proposal.c %D%/proposal.h \
 	%D%/reception.c %D%/reception.h \

@@ -23,7 +23,8 @@ static const struct {
     [P2PI_REFUSED_EXPIRED] = { "the ticket has expired", NEW_TICKET },
     [P2PI_REFUSED_WITHDRAWN] = { "the ticket's place belongs to another guest", NEW_TICKET },
     [P2PI_REFUSED_BY_INVITER] = { "the inviter has not approved this guest", "ask the inviter for the reason" },
-    [P2PI_REFUSED_CARD] = { "the guest's peer record is invalid", "use the same version of p2popt at all sites" },
+    [P2PI_REFUSED_PEER_RECORD] = { "the guest's peer record is invalid",
+                                   "use the same version of p2popt at all sites" },
     [P2PI_REFUSED_DUPLICATE] = { "another site has the same endpoint or key",
                                  "name another host or port, and use the ticket again" },
     [P2PI_REFUSED_VERSION] = { "the protocols differ", "use the same version of p2popt at all sites" },
@@ -94,9 +95,9 @@ size_t
 p2pi_knock_encode(const p2pi_knock *knock, uint8_t bytes[P2PI_KNOCK_MAX])
 {
     p2pi_writer w = p2pi_writer_of(bytes, P2PI_KNOCK_MAX);
-    char card[P2PI_CARD_TEXT];
+    char record[P2PI_PEER_RECORD_TEXT];
 
-    p2pi_card_format(&knock->card, card);
+    p2pi_peer_record_format(&knock->record, record);
     p2pi_write_uint(&w, VERSION, 1);
     p2pi_write_uint(&w, knock->stance, 1);
     p2pi_write_uint(&w, knock->trouble, 1);
@@ -106,7 +107,7 @@ p2pi_knock_encode(const p2pi_knock *knock, uint8_t bytes[P2PI_KNOCK_MAX])
     p2pi_write_bytes(&w, knock->offer, sizeof knock->offer);
     p2pi_write_bytes(&w, knock->proof, sizeof knock->proof);
     p2pi_write_bytes(&w, &knock->reached, sizeof knock->reached);
-    p2pi_write_bytes(&w, card, strlen(card));
+    p2pi_write_bytes(&w, record, strlen(record));
     return (size_t)(w.at - bytes);
 }
 
@@ -124,7 +125,7 @@ p2pi_knock_decode(p2pi_knock *out, const uint8_t *bytes, size_t len)
     reached = p2pi_read_bytes(&r, sizeof out->reached);
     if (version != VERSION)
         return p2p_fail(P2P_ENOTSUP, "a knock has version %u: expected %d", (unsigned)version, VERSION);
-    if (r.failed || stance > P2PI_GUEST_HAS_CARDS || trouble >= P2PI_TROUBLE_EDGE)
+    if (r.failed || stance > P2PI_GUEST_HAS_PEER_RECORDS || trouble >= P2PI_TROUBLE_EDGE)
         return p2p_fail(P2P_EPROTO, "a knock is invalid");
     out->stance = (p2pi_stance)stance;
     memcpy(out->secret, secret, sizeof out->secret);
@@ -132,7 +133,7 @@ p2pi_knock_decode(p2pi_knock *out, const uint8_t *bytes, size_t len)
     out->trouble = (p2pi_trouble)trouble;
     memcpy(out->proof, proof, sizeof out->proof);
     memcpy(&out->reached, reached, sizeof out->reached);
-    return p2pi_card_parse(&out->card, (const char *)r.at, p2pi_reader_left(&r));
+    return p2pi_peer_record_parse(&out->record, (const char *)r.at, p2pi_reader_left(&r));
 }
 
 uint8_t *
@@ -194,12 +195,12 @@ p2pi_offer_digest(p2pi_span offer, size_t nodes, uint8_t digest[P2PI_OFFER_DIGES
 }
 
 char *
-p2pi_cards_format(const p2p_peer *cards, size_t count)
+p2pi_peer_records_format(const p2p_peer *records, size_t count)
 {
-    char *text = calloc(count + 1, P2PI_CARD_TEXT), *end = text;
+    char *text = calloc(count + 1, P2PI_PEER_RECORD_TEXT), *end = text;
 
     for (size_t i = 0; i < count && text != NULL; i++) {
-        p2pi_card_format(&cards[i], end);
+        p2pi_peer_record_format(&records[i], end);
         end += strlen(end);
         *end++ = '\n';
     }
@@ -207,12 +208,12 @@ p2pi_cards_format(const p2p_peer *cards, size_t count)
 }
 
 p2p_status
-p2pi_cards_parse(p2p_peer *cards, size_t count, p2pi_span text)
+p2pi_peer_records_parse(p2p_peer *records, size_t count, p2pi_span text)
 {
     const char *at = text.at, *const end = text.at + text.len, *newline;
     size_t i = 0;
 
     for (; i < count && (newline = memchr(at, '\n', (size_t)(end - at))) != NULL; i++, at = newline + 1)
-        P2P_TRY(p2pi_card_parse(&cards[i], at, (size_t)(newline - at)));
+        P2P_TRY(p2pi_peer_record_parse(&records[i], at, (size_t)(newline - at)));
     return i == count && at == end ? P2P_OK : p2p_fail(P2P_EPROTO, "expected the peer records of %zu nodes", count);
 }

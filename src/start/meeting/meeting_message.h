@@ -13,11 +13,11 @@
 #define P2PI_MEETING_MESSAGE_H
 
 #include "core/base/span.h"
-#include "core/swarm/card_text.h"
+#include "core/swarm/peer_record_text.h"
 #include "start/meeting/offer.h"
 #include "start/meeting/ticket.h"
 
-enum { P2PI_OFFER_DIGEST = 32, P2PI_KNOCK_MAX = 200 + P2PI_CARD_TEXT, P2PI_MEETING_NODES_MAX = 65535 };
+enum { P2PI_OFFER_DIGEST = 32, P2PI_KNOCK_MAX = 200 + P2PI_PEER_RECORD_TEXT, P2PI_MEETING_NODES_MAX = 65535 };
 /** People answer invitations, and sites can be cut off for days. */
 enum { P2PI_INVITATION_SECONDS = 14 * 86400 };
 
@@ -28,7 +28,7 @@ typedef enum {
     P2PI_GUEST_WAITS,
     P2PI_GUEST_AGREES, /* to the offer with the digest */
     P2PI_GUEST_LEAVES,
-    P2PI_GUEST_HAS_CARDS
+    P2PI_GUEST_HAS_PEER_RECORDS
 } p2pi_stance;
 
 /** The reason for which a meeting does not advance. It reveals no data of a site. */
@@ -78,7 +78,7 @@ typedef struct {
     uint8_t offer[P2PI_OFFER_DIGEST];
     uint8_t proof[P2PI_SECRET_BYTES];
     p2pi_place_set reached; /* see edge_test.h */
-    p2p_peer card;
+    p2p_peer record;
 } p2pi_knock;
 
 /**
@@ -94,10 +94,10 @@ size_t p2pi_knock_encode(const p2pi_knock *knock, uint8_t bytes[P2PI_KNOCK_MAX])
 p2p_status p2pi_knock_decode(p2pi_knock *out, const uint8_t *bytes, size_t len);
 
 typedef enum {
-    P2PI_REPLY_WAIT,   /* number: the nodes that are ready. text: the sites of the trouble */
-    P2PI_REPLY_OFFER,  /* text: the settings */
-    P2PI_REPLY_CARDS,  /* text: one line for each node */
-    P2PI_REPLY_REFUSAL /* number: a p2pi_admission. text: the sites of the trouble */
+    P2PI_REPLY_WAIT,         /* number: the nodes that are ready. text: the sites of the trouble */
+    P2PI_REPLY_OFFER,        /* text: the settings */
+    P2PI_REPLY_PEER_RECORDS, /* text: one line for each node */
+    P2PI_REPLY_REFUSAL       /* number: a p2pi_admission. text: the sites of the trouble */
 } p2pi_reply_kind;
 
 typedef enum {
@@ -107,7 +107,7 @@ typedef enum {
     P2PI_REFUSED_EXPIRED,
     P2PI_REFUSED_WITHDRAWN,
     P2PI_REFUSED_BY_INVITER,
-    P2PI_REFUSED_CARD,
+    P2PI_REFUSED_PEER_RECORD,
     P2PI_REFUSED_DUPLICATE,
     P2PI_REFUSED_VERSION,
     P2PI_REFUSED_NODES,
@@ -137,9 +137,9 @@ p2p_status p2pi_reply_decode(p2pi_reply *out, const uint8_t *bytes, size_t len);
 /** The digest covers the number of nodes, because a guest agrees to that too. */
 void p2pi_offer_digest(p2pi_span offer, size_t nodes, uint8_t digest[P2PI_OFFER_DIGEST]);
 
-/** Returns the text of P2PI_REPLY_CARDS from malloc, or NULL. */
-char *p2pi_cards_format(const p2p_peer *cards, size_t count);
+/** Returns the text of P2PI_REPLY_PEER_RECORDS from malloc, or NULL. */
+char *p2pi_peer_records_format(const p2p_peer *records, size_t count);
 /** Fails with P2P_EPROTO unless the text contains `count` valid peer records, or with P2P_ENOMEM. */
-p2p_status p2pi_cards_parse(p2p_peer *cards, size_t count, p2pi_span text);
+p2p_status p2pi_peer_records_parse(p2p_peer *records, size_t count, p2pi_span text);
 
 #endif

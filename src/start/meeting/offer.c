@@ -5,8 +5,8 @@
 #include "core/base/fail.h"
 #include "core/base/spec.h"
 #include "core/base/text.h"
-#include "core/swarm/card_text.h"
-#include "core/swarm/description.h"
+#include "core/swarm/configuration.h"
+#include "core/swarm/peer_record_text.h"
 #include "core/swarm/site_graph.h"
 #include "tables/data/formats/lines.h"
 #include "tables/data/origin.h"
@@ -194,7 +194,7 @@ check_received(const p2p_swarm *offer, const char *data, size_t nodes)
 }
 
 p2p_status
-p2pi_offer_open(p2p_swarm **out, const char *text, const char *data, const p2p_peer *cards, size_t nodes)
+p2pi_offer_open(p2p_swarm **out, const char *text, const char *data, const p2p_peer *records, size_t nodes)
 {
     p2p_status st = p2p_swarm_from_text(out, "the inviter's settings", text);
 
@@ -203,7 +203,7 @@ p2pi_offer_open(p2p_swarm **out, const char *text, const char *data, const p2p_p
     if (st == P2P_OK && data != NULL)
         st = insert_path(*out, data);
     for (size_t rank = 0; rank < nodes && st == P2P_OK; rank++)
-        st = cards != NULL ? p2pi_swarm_add_card(*out, &cards[rank]) : p2p_swarm_add(*out, NULL, NULL);
+        st = records != NULL ? p2pi_swarm_add_peer_record(*out, &records[rank]) : p2p_swarm_add(*out, NULL, NULL);
     if (st != P2P_OK)
         p2p_swarm_destroy(out);
     return st;

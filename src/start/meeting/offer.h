@@ -26,6 +26,7 @@ p2p_status p2pi_offer_make(char **text, const p2p_swarm *swarm);
  * @return P2P_OK; P2P_EPROTO if the offer is not allowed; P2P_EINVAL or P2P_EPARSE if it is invalid or does not match
  *     the data.
  */
-p2p_status p2pi_offer_open(p2p_swarm **out, const char *text, const char *data, const p2p_peer *cards, size_t nodes);
+p2p_status p2pi_offer_open(p2p_swarm **out, const char *text, const char *data, const p2p_peer *records,
+                           size_t nodes);
 
 #endif

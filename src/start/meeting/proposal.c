@@ -21,9 +21,9 @@ enum { SEPARATOR = '\f', SEAT_MARK = '\v', TICK = 50 /* milliseconds */ };
 /* ---- the text */
 
 char *
-p2pi_proposal_format(const char *settings, const p2p_peer *cards, size_t nodes)
+p2pi_proposal_format(const char *settings, const p2p_peer *records, size_t nodes)
 {
-    char *lines = p2pi_cards_format(cards, cards != NULL ? nodes : 0);
+    char *lines = p2pi_peer_records_format(records, records != NULL ? nodes : 0);
     const size_t size = lines != NULL ? strlen(lines) + strlen(settings) + 2 : 0;
     char *text = lines != NULL ? malloc(size) : NULL;
 
@@ -40,22 +40,23 @@ p2pi_proposal_format(const char *settings, const p2p_peer *cards, size_t nodes)
 char *
 p2pi_proposal_format_late(const char *settings, const p2p_swarm *swarm, size_t seat, uint32_t columns)
 {
-    char *cards = p2pi_seats_text(swarm);
-    const size_t size = cards != NULL ? swarm->count * P2PI_CARD_TEXT + strlen(cards) + strlen(settings) + 48 : 0;
-    char *text = cards != NULL ? calloc(size, 1) : NULL;
+    char *records = p2pi_seats_text(swarm);
+    const size_t size =
+        records != NULL ? swarm->count * P2PI_PEER_RECORD_TEXT + strlen(records) + strlen(settings) + 48 : 0;
+    char *text = records != NULL ? calloc(size, 1) : NULL;
 
     for (size_t rank = 0; text != NULL && rank < swarm->count; rank++) {
-        char line[P2PI_CARD_TEXT];
+        char line[P2PI_PEER_RECORD_TEXT];
         p2p_peer founder;
 
         p2pi_swarm_founder(swarm, rank, &founder);
-        p2pi_card_format(&founder, line);
+        p2pi_peer_record_format(&founder, line);
         p2pi_text_append(text, size, "%s\n", line);
     }
     if (text != NULL)
-        p2pi_text_append(text, size, "%c%zu %lu\n%s%c%s", SEAT_MARK, seat, (unsigned long)columns, cards, SEPARATOR,
+        p2pi_text_append(text, size, "%c%zu %lu\n%s%c%s", SEAT_MARK, seat, (unsigned long)columns, records, SEPARATOR,
                          settings);
-    free(cards);
+    free(records);
     return text;
 }
 
@@ -67,10 +68,10 @@ end_of_founders(const char *text)
 }
 
 static p2p_status
-take_signed_cards(const p2pi_meeting_proposal *self, p2p_swarm **swarm)
+take_signed_peer_records(const p2pi_meeting_proposal *self, p2p_swarm **swarm)
 {
-    const char *mark = end_of_founders(self->text), *cards = mark + strcspn(mark, "\n\f");
-    const p2p_status st = p2pi_seats_take(*swarm, (p2pi_span){ cards, strcspn(cards, "\f") });
+    const char *mark = end_of_founders(self->text), *records = mark + strcspn(mark, "\n\f");
+    const p2p_status st = p2pi_seats_take(*swarm, (p2pi_span){ records, strcspn(records, "\f") });
 
     if (st != P2P_OK)
         p2p_swarm_destroy(swarm);
@@ -81,21 +82,21 @@ static p2p_status
 open_swarm(const p2pi_meeting_proposal *self, p2p_swarm **out)
 {
     const char *separator = strchr(self->text, SEPARATOR);
-    p2p_peer *cards = calloc(self->nodes + 1, sizeof *cards);
+    p2p_peer *records = calloc(self->nodes + 1, sizeof *records);
     p2p_status st;
 
-    if (cards == NULL)
-        return p2pi_fail_memory("meeting", self->nodes * sizeof *cards);
-    st = p2pi_cards_parse(cards, self->nodes,
-                          (p2pi_span){ self->text, (size_t)(end_of_founders(self->text) - self->text) });
+    if (records == NULL)
+        return p2pi_fail_memory("meeting", self->nodes * sizeof *records);
+    st = p2pi_peer_records_parse(records, self->nodes,
+                                 (p2pi_span){ self->text, (size_t)(end_of_founders(self->text) - self->text) });
     if (st)
         p2pi_fail_context(st, "the members from the inviter");
     else
-        st = p2pi_offer_open(out, separator + 1, self->data, cards, self->nodes);
-    free(cards);
+        st = p2pi_offer_open(out, separator + 1, self->data, records, self->nodes);
+    free(records);
     if (st != P2P_OK || !self->is_late)
         return st;
-    return take_signed_cards(self, out);
+    return take_signed_peer_records(self, out);
 }
 
 /*

@@ -42,7 +42,7 @@ typedef struct {
 } p2pi_meeting_proposal;
 
 /** Returns a text from malloc, or NULL. cards may be NULL. */
-char *p2pi_proposal_format(const char *settings, const p2p_peer *cards, size_t nodes);
+char *p2pi_proposal_format(const char *settings, const p2p_peer *records, size_t nodes);
 char *p2pi_proposal_format_late(const char *settings, const p2p_swarm *swarm, size_t seat, uint32_t columns);
 
 /** Take an untrusted text. Answers remain valid for the parts that are equal. Errors: as p2pi_offer_open. */

@@ -35,7 +35,7 @@ typedef struct {
     uint64_t asked;  /* serial number of the guest last submitted to the application for approval */
     uint64_t saved;  /* the changes of the list that the journal has */
     size_t expected; /* tickets for which the door waits */
-    char *cards;     /* their text, after all have agreed */
+    char *records;   /* their text, after all have agreed */
     double swept;
     unsigned refusals;
     bool is_flooded, has_trouble;
@@ -83,10 +83,10 @@ answer(reception *self, size_t rank)
     if (self->is_over || place->knock.stance == P2PI_GUEST_LEAVES) { /* it acknowledges a farewell */
         reply.kind = P2PI_REPLY_REFUSAL;
         reply.number = P2PI_REFUSED_ENDED;
-    } else if (self->cards != NULL && place->knock.stance != P2PI_GUEST_HAS_CARDS &&
+    } else if (self->records != NULL && place->knock.stance != P2PI_GUEST_HAS_PEER_RECORDS &&
                p2pi_guest_list_has_offer(list, rank)) {
-        reply.kind = P2PI_REPLY_CARDS;
-        reply.text = p2pi_span_of(self->cards);
+        reply.kind = P2PI_REPLY_PEER_RECORDS;
+        reply.text = p2pi_span_of(self->records);
     } else if (place->is_approved && has_current_offer(list) && !p2pi_guest_list_has_offer(list, rank) &&
                news == &list->news) {
         reply.kind = P2PI_REPLY_OFFER;
@@ -127,7 +127,7 @@ refuse(reception *self, const p2pi_delivery *delivery, p2pi_admission refusal)
 static p2p_code
 code_of(const reception *self, size_t rank)
 {
-    return p2pi_pair_code(self->config->ticket.key, self->list.cards[rank].public_key,
+    return p2pi_pair_code(self->config->ticket.key, self->list.records[rank].public_key,
                           self->list.places[rank].knock.secret);
 }
 
@@ -147,7 +147,7 @@ static bool
 is_ready_guest(const reception *self, const char *key)
 {
     for (size_t rank = 1; rank < self->list.nodes; rank++)
-        if (strcmp(self->list.cards[rank].public_key, key) == 0)
+        if (strcmp(self->list.records[rank].public_key, key) == 0)
             return p2pi_guest_list_agrees(&self->list, rank);
     return false;
 }
@@ -157,7 +157,7 @@ proves_key(const reception *self, const p2pi_knock *knock, const p2pi_delivery *
 {
     uint8_t proof[P2PI_SECRET_BYTES];
 
-    return p2pi_knock_proof(proof, self->meeting->identity, knock->card.public_key, delivery->key) &&
+    return p2pi_knock_proof(proof, self->meeting->identity, knock->record.public_key, delivery->key) &&
            sodium_memcmp(proof, knock->proof, sizeof proof) == 0;
 }
 
@@ -172,8 +172,8 @@ take(reception *self, const p2pi_delivery *delivery)
     p2pi_knock knock;
     const p2p_status st = p2pi_knock_decode(&knock, delivery->bytes, delivery->len);
     const bool is_valid = st == P2P_OK;
-    const bool was_ready = is_valid && is_ready_guest(self, knock.card.public_key);
-    p2pi_admission refusal = st == P2P_ENOTSUP ? P2PI_REFUSED_VERSION : P2PI_REFUSED_CARD;
+    const bool was_ready = is_valid && is_ready_guest(self, knock.record.public_key);
+    p2pi_admission refusal = st == P2P_ENOTSUP ? P2PI_REFUSED_VERSION : P2PI_REFUSED_PEER_RECORD;
     size_t rank = 0;
 
     if (is_valid && proves_key(self, &knock, delivery))
@@ -182,11 +182,12 @@ take(reception *self, const p2pi_delivery *delivery)
         self->list.places[rank].caller = delivery->from;
         if (self->list.arrivals > arrivals)
             p2pi_meeting_log(self->meeting, P2P_LOG_NOTICE, "%s has arrived at %s, with the pair code %s",
-                             p2pi_guest_list_label(&self->list, rank).s, knock.card.endpoint, code_of(self, rank).s);
+                             p2pi_guest_list_label(&self->list, rank).s, knock.record.endpoint,
+                             code_of(self, rank).s);
         if (!was_ready && p2pi_guest_list_agrees(&self->list, rank))
             log_agreement(self, rank);
         answer(self, rank);
-    } else if (is_valid ? knock.stance <= P2PI_GUEST_AGREES : self->cards == NULL) {
+    } else if (is_valid ? knock.stance <= P2PI_GUEST_AGREES : self->records == NULL) {
         refuse(self, delivery, refusal);
     } else if (is_valid) {
         send_refusal(self, &delivery->from, refusal); /* it acknowledges a farewell */
@@ -324,8 +325,8 @@ approve_guests(reception *self)
     for (size_t rank; (rank = next_to_approve(self)) != 0;) {
         p2pi_place *place = &self->list.places[rank];
         const p2p_status st = m->approve == NULL ? P2P_OK
-                                                 : m->approve(m->user, &self->list.cards[rank], code_of(self, rank).s,
-                                                              self->asked == place->serial);
+                                                 : m->approve(m->user, &self->list.records[rank],
+                                                              code_of(self, rank).s, self->asked == place->serial);
 
         self->asked = place->serial;
         if ((self->list.is_approving = st == P2P_ETIMEDOUT))
@@ -342,10 +343,10 @@ approve_guests(reception *self)
 }
 
 static p2p_status
-release_cards(reception *self)
+release_peer_records(reception *self)
 {
-    if ((self->cards = p2pi_cards_format(self->list.cards, self->list.nodes)) == NULL)
-        return p2pi_fail_memory("meeting", self->list.nodes * P2PI_CARD_TEXT);
+    if ((self->records = p2pi_peer_records_format(self->list.records, self->list.nodes)) == NULL)
+        return p2pi_fail_memory("meeting", self->list.nodes * P2PI_PEER_RECORD_TEXT);
     return P2P_OK;
 }
 
@@ -364,7 +365,7 @@ advance(reception *self)
     }
     P2P_TRY(self->config->lead(self->config->user, &self->list, &is_done));
     if (is_done)
-        P2P_TRY(release_cards(self));
+        P2P_TRY(release_peer_records(self));
     if (is_done || before.changes != self->list.changes || before.offered != self->list.offered ||
         memcmp(before.digest, self->list.digest, sizeof before.digest) != 0)
         answer_all(self);
@@ -396,7 +397,7 @@ gather(reception *self)
     for (;;) {
         P2P_TRY(p2pi_meeting_wait(self->meeting));
         P2P_TRY(advance(self));
-        if (self->cards != NULL)
+        if (self->records != NULL)
             return P2P_OK;
         if (p2pi_clock() - began > self->config->seconds)
             return fail_late(self);
@@ -485,7 +486,7 @@ p2pi_reception_run(const p2pi_reception *c)
     reception self = { .config = c,
                        .meeting = c->meeting,
                        .list = { .meeting = c->meeting,
-                                 .cards = c->cards,
+                                 .records = c->records,
                                  .members = c->members,
                                  .seat = c->seat,
                                  .nodes = c->nodes,
@@ -506,6 +507,6 @@ p2pi_reception_run(const p2pi_reception *c)
     }
     p2pi_door_close(&self.door);
     p2pi_guest_list_close(&self.list);
-    free(self.cards);
+    free(self.records);
     return st;
 }

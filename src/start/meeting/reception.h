@@ -14,7 +14,7 @@ typedef struct {
     const p2p_invitation_config *meeting; /* its identity is the key of the door, and listen_fd is the port */
     p2pi_ticket ticket;                   /* the parts that all tickets have in common */
     bool shares_secret;                   /* all guests have the secret of `ticket`, and state their ranks */
-    p2p_peer *cards;                      /* of all nodes. Those of the guests are zeroed, and are the result */
+    p2p_peer *records;                    /* of all nodes. Those of the guests are zeroed, and are the result */
     size_t nodes;
     const p2p_swarm *members; /* as in p2pi_guest_list */
     size_t seat;

@@ -68,7 +68,7 @@ receive_ranks(p2pi_secret_meeting *c, p2p_invitation_config *meeting, const p2pi
     p2pi_reception reception = { .meeting = meeting,
                                  .ticket = *ticket,
                                  .shares_secret = true,
-                                 .cards = all,
+                                 .records = all,
                                  .nodes = c->nodes,
                                  .seconds = c->seconds,
                                  .lead = give_note,
@@ -79,7 +79,7 @@ receive_ranks(p2pi_secret_meeting *c, p2p_invitation_config *meeting, const p2pi
     snprintf(anywhere, sizeof anywhere, "tcp://%s%s", p2pi_host_needs_ipv6(c->address) ? "[::]" : "0.0.0.0",
              strrchr(c->address, ':'));
     memset(all, 0, c->nodes * sizeof *all);
-    all[0] = *c->card;
+    all[0] = *c->record;
     st = p2pi_listener_bind(&meeting->listen_fd, anywhere, 1);
     if (st == P2P_OK) {
         st = p2pi_reception_run(&reception);
@@ -94,18 +94,18 @@ visit_rank_0(p2pi_secret_meeting *c, const p2p_invitation_config *meeting, const
 {
     const p2pi_visit visit = { .meeting = meeting,
                                .ticket = ticket,
-                               .card = *c->card,
+                               .record = *c->record,
                                .rank = c->rank,
                                .nodes = c->nodes,
                                .seconds = c->seconds,
                                .consider = take_note,
                                .user = c };
-    p2p_peer *cards;
-    const p2p_status st = p2pi_visit_run(&visit, &cards);
+    p2p_peer *records;
+    const p2p_status st = p2pi_visit_run(&visit, &records);
 
     if (st == P2P_OK)
-        memcpy(all, cards, c->nodes * sizeof *all);
-    free(cards);
+        memcpy(all, records, c->nodes * sizeof *all);
+    free(records);
     return st;
 }
 

@@ -14,7 +14,7 @@ typedef struct {
     const char *secret;  /* it must be random: a recorded handshake lets an attacker test guesses */
     size_t rank, nodes;
     const p2p_identity *identity;
-    const p2p_peer *card;
+    const p2p_peer *record;
     double seconds;     /* to wait for the other ranks */
     const char *note;   /* at rank 0: a text for the other ranks, or NULL */
     char **note_out;    /* at the other ranks: gets this text, from malloc, also after an error. It may be NULL */

@@ -10,7 +10,7 @@
 
 /** The events of a visit. */
 typedef struct {
-    bool has_knocked, was_heard, has_cards;
+    bool has_knocked, was_heard, has_peer_records;
     bool found_node; /* a node has the address of the meeting */
     p2pi_admission refusal;
 } p2pi_visit_log;
@@ -18,7 +18,7 @@ typedef struct {
 typedef struct {
     const p2p_invitation_config *meeting; /* for its identity, its log and on_wait */
     const p2pi_ticket *ticket;
-    p2p_peer card;
+    p2p_peer record;
     size_t rank, nodes; /* with a secret that all guests share. 0: the inviter decides */
     double seconds; /* with such a secret: maximum duration. Else the wait for an inviter that may be away, or 0 */
     /** Does the guest agree? After P2P_ETIMEDOUT, it is called with again = true. */
@@ -37,6 +37,6 @@ typedef struct {
  *     found.
  * @return as p2p_swarm_join.
  */
-p2p_status p2pi_visit_run(const p2pi_visit *config, p2p_peer **cards);
+p2p_status p2pi_visit_run(const p2pi_visit *config, p2p_peer **records);
 
 #endif

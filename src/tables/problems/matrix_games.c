@@ -169,7 +169,7 @@ read_matrix(p2p_problem *self, size_t cols, bool is_whole)
 
     P2P_TRY(check_data(data));
     P2P_TRY(check_sites(data));
-    self->is_shared_game = is_whole;
+    self->is_shared_vi = is_whole;
     s->rows = is_whole ? data->rows.rows : data->total;
     s->first = is_whole ? 0 : data->first;
     return copy_rows(self, cols, is_whole ? 1 : (double)self->nodes);

@@ -32,13 +32,13 @@ typedef struct {
     double *jacobian, *part; /* Newton's method */
     int *pivots;
     double residual;
-} game_search;
+} vi_search;
 
 /* ---- without a set */
 
 /* next = x - J^-1 F(x), J the derivative of F at x. */
 static p2p_status
-newton_step(const game_search *s)
+newton_step(const vi_search *s)
 {
     const size_t all = s->dim * s->dim;
 
@@ -57,7 +57,7 @@ newton_step(const game_search *s)
 
 /* Takes full Newton steps for as long as they reduce the norm of F. */
 static p2p_status
-newton(game_search *s)
+newton(vi_search *s)
 {
     double residual;
 
@@ -74,7 +74,7 @@ newton(game_search *s)
 }
 
 static p2p_status
-solve_unconstrained(game_search *s)
+solve_unconstrained(vi_search *s)
 {
     const size_t all = s->dim * s->dim;
     p2p_status st = P2P_ENOMEM;
@@ -99,7 +99,7 @@ solve_unconstrained(game_search *s)
 /* Extragradient requires a step size below 1 / L. This uses 0.7 / L, with L bounded by the largest Lipschitz constant
  * of the nodes' operators. */
 static p2p_status
-step_of(const game_search *s, double *step)
+step_of(const vi_search *s, double *step)
 {
     double largest = 0;
 
@@ -118,7 +118,7 @@ step_of(const game_search *s, double *step)
 
 /* z = P(x - step F(at)) */
 static p2p_status
-forward(const game_search *s, double step, const double *at, double *z)
+forward(const vi_search *s, double step, const double *at, double *z)
 {
     P2P_TRY(p2pi_mean_evaluate(s->mean, at, NULL, s->f, s->work));
     p2p_vec_combine(vec(s->dim, z), 1, view(s->dim, s->x), -step, view(s->dim, s->f));
@@ -127,7 +127,7 @@ forward(const game_search *s, double step, const double *at, double *z)
 
 /* Iterate until the residual reaches the rounding error. It is checked every 100 iterations. */
 static p2p_status
-solve_on_set(game_search *s)
+solve_on_set(vi_search *s)
 {
     double step = 0, least = INFINITY;
     int stalls = 0;
@@ -151,7 +151,7 @@ p2p_status
 p2pi_solve_equilibrium(const p2pi_mean_problem *f, p2pi_solver_progress *progress, double *x)
 {
     const size_t dim = f->dim;
-    game_search s = { .mean = f, .dim = dim, .progress = progress, .x = x };
+    vi_search s = { .mean = f, .dim = dim, .progress = progress, .x = x };
     double *memory = malloc(3 * dim * sizeof *memory), start;
     p2p_status st;
 

@@ -293,7 +293,7 @@ p2p_objective_validate(p2p_objective *self, const double *x, double *value, doub
 /* ---- the distance from the solution */
 
 static bool
-is_game(const p2p_objective *self)
+is_vi(const p2p_objective *self)
 {
     return (p2p_problem_flags(self->problems[0]) & P2P_PROBLEM_GAME) != 0;
 }
@@ -303,7 +303,7 @@ p2p_objective_set_solution(p2p_objective *self, const double *x)
 {
     if (self == NULL || x == NULL)
         return p2pi_fail_null(__func__);
-    if (!is_game(self)) {
+    if (!is_vi(self)) {
         double value = NAN;
 
         self->optimum = NAN;
@@ -331,7 +331,7 @@ p2p_objective_gap_kind(const p2p_objective *self)
     const p2p_view any = view(self->mean.dim, self->g);
     double gap;
 
-    if (!is_game(self))
+    if (!is_vi(self))
         return P2P_GAP_SUBOPTIMALITY;
     if (p2p_problem_duality_gap(self->problems[0], any, any, &gap) == P2P_OK)
         return P2P_GAP_DUALITY;

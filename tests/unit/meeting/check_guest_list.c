@@ -10,16 +10,16 @@
 #include <stdlib.h>
 
 static const p2p_invitation_config meeting = { .lifetime = 100 };
-static p2p_peer cards[3];
+static p2p_peer records[3];
 static p2pi_guest_list list;
 
 static void
 open_list(void)
 {
-    memset(cards, 0, sizeof cards);
-    cards[0] =
+    memset(records, 0, sizeof records);
+    records[0] =
         (p2p_peer){ .name = "site", .endpoint = "tcp://inviter:1", .public_key = "inviter", .signing_key = "" };
-    list = (p2pi_guest_list){ .meeting = &meeting, .cards = cards, .nodes = 3 };
+    list = (p2pi_guest_list){ .meeting = &meeting, .records = records, .nodes = 3 };
     ck_ok(p2pi_guest_list_open(&list));
 }
 
@@ -44,11 +44,11 @@ issue(double now)
 static p2pi_admission
 knock_as(size_t rank, size_t nodes, const char *key, const uint8_t *secret, double now)
 {
-    p2pi_knock knock = { .rank = rank, .nodes = nodes, .card = { .name = "site" } };
+    p2pi_knock knock = { .rank = rank, .nodes = nodes, .record = { .name = "site" } };
 
     memcpy(knock.secret, secret, sizeof knock.secret);
-    snprintf(knock.card.public_key, sizeof knock.card.public_key, "%s", key);
-    snprintf(knock.card.endpoint, sizeof knock.card.endpoint, "tcp://%s:1", key);
+    snprintf(knock.record.public_key, sizeof knock.record.public_key, "%s", key);
+    snprintf(knock.record.endpoint, sizeof knock.record.endpoint, "tcp://%s:1", key);
     return p2pi_guest_list_admit(&list, &knock, now, &rank);
 }
 
@@ -69,9 +69,9 @@ START_TEST(a_ticket_works_once)
     ck_assert_int_eq(knock("b", second, 3), P2PI_ADMITTED);
     ck_assert_int_eq(knock("b", first, 3), P2PI_REFUSED_DUPLICATE);
     ck_assert_int_eq(knock("a", first, 4), P2PI_ADMITTED);
-    ck_assert_str_eq(cards[1].public_key, "a");
-    ck_assert_str_eq(cards[2].public_key, "b");
-    ck_assert_str_eq(cards[2].name, "site-2");
+    ck_assert_str_eq(records[1].public_key, "a");
+    ck_assert_str_eq(records[2].public_key, "b");
+    ck_assert_str_eq(records[2].name, "site-2");
 }
 END_TEST
 
@@ -96,7 +96,7 @@ START_TEST(a_refused_guest_cannot_try_again)
     p2pi_guest_list_remove(&list, 1, P2PI_REFUSED_BY_INVITER);
     ck_assert_int_eq(knock("thief", ticket, 2), P2PI_REFUSED_BY_INVITER);
     ck_assert_int_eq(knock("a", issue(2), 3), P2PI_ADMITTED);
-    ck_assert_str_eq(cards[1].public_key, "a");
+    ck_assert_str_eq(records[1].public_key, "a");
 }
 END_TEST
 
@@ -130,7 +130,7 @@ START_TEST(a_silent_guest_does_not_block_its_endpoint)
     ck_assert_int_eq(knock("a", first, 1), P2PI_ADMITTED);
     ck_assert_ptr_nonnull(issue(20));
     ck_assert_int_eq(knock("a", second, 21), P2PI_ADMITTED);
-    ck_assert_str_eq(cards[1].endpoint, "");
+    ck_assert_str_eq(records[1].endpoint, "");
 }
 END_TEST
 
@@ -197,7 +197,7 @@ START_TEST(a_rank_replaces_its_dead_self_but_no_live_process)
     ck_assert_int_eq(knock_as(2, 3, "restarted", secret, 5), P2PI_UNDECIDED);
     ck_assert_ptr_null(issue(13));
     ck_assert_int_eq(knock_as(2, 3, "restarted", secret, 13), P2PI_ADMITTED);
-    ck_assert_str_eq(cards[2].public_key, "restarted");
+    ck_assert_str_eq(records[2].public_key, "restarted");
 }
 END_TEST
 

@@ -77,11 +77,11 @@ pose(site *self)
 {
     p2pi_ticket ticket;
     p2pi_visit visit = { .meeting = &self->meeting, .ticket = &ticket };
-    p2p_peer *cards;
+    p2p_peer *records;
 
     p2pi_ticket_parse(&ticket, self->ticket);
-    p2pi_card_make(&visit.card, "victim", "nat", &guests[GUESTS_MAX - 1].identity);
-    return p2pi_visit_run(&visit, &cards);
+    p2pi_peer_record_make(&visit.record, "victim", "nat", &guests[GUESTS_MAX - 1].identity);
+    return p2pi_visit_run(&visit, &records);
 }
 
 static void *
@@ -283,13 +283,13 @@ START_TEST(ranks_with_a_secret_gather_their_cards)
         ranked *r = &ranks[i];
 
         ck_ok(p2p_identity_new(&r->identity));
-        ck_ok(p2pi_card_make(&r->own, NULL, "nat", &r->identity));
+        ck_ok(p2pi_peer_record_make(&r->own, NULL, "nat", &r->identity));
         r->meeting = (p2pi_secret_meeting){ .address = address,
                                             .secret = "a random secret",
                                             .rank = i,
                                             .nodes = GUESTS_MAX,
                                             .identity = &r->identity,
-                                            .card = &r->own,
+                                            .record = &r->own,
                                             .seconds = 600,
                                             .note = "note\n",
                                             .note_out = &r->note,
@@ -363,7 +363,7 @@ interrogate(p2pi_door *door, const char *offer)
         ck_ok(p2pi_knock_decode(&knock, got.bytes, got.len));
         has_agreed |= knock.stance == P2PI_GUEST_AGREES;
         if (knock.stance == P2PI_GUEST_AGREES)
-            reply.kind = P2PI_REPLY_CARDS;
+            reply.kind = P2PI_REPLY_PEER_RECORDS;
         if (knock.stance == P2PI_GUEST_LEAVES)
             reply = (p2pi_reply){ .kind = P2PI_REPLY_REFUSAL, .number = P2PI_REFUSED_ENDED, .text = { "", 0 } };
         p2pi_door_send(door, &got.from, &reply);

@@ -16,7 +16,7 @@ Suite *seats_suite(void);
 
 static p2p_identity holder, founder, guest;
 static p2p_swarm *signer, *member; /* the configurations of the admitting site and of another site */
-static p2p_peer card;
+static p2p_peer record;
 
 static p2p_swarm *
 found(const p2p_identity *admitter)
@@ -42,7 +42,7 @@ set_up(void)
     signer = found(&holder);
     member = found(&holder);
     ck_assert_int_eq(p2p_swarm_set(member, "admission-key", p2p_swarm_get(signer, "admission-key")), P2P_OK);
-    ck_assert_int_eq(p2pi_card_make(&card, "bonn", "nat", &guest), P2P_OK);
+    ck_assert_int_eq(p2pi_peer_record_make(&record, "bonn", "nat", &guest), P2P_OK);
 }
 
 static void
@@ -58,9 +58,9 @@ seat_guest(p2p_swarm *swarm, const p2p_identity *admitter)
 {
     size_t seat;
 
-    ck_assert_int_eq(p2p_swarm_fill_seat(swarm, admitter, &card, &seat), P2P_OK);
+    ck_assert_int_eq(p2p_swarm_fill_seat(swarm, admitter, &record, &seat), P2P_OK);
     ck_assert_uint_eq(seat, 2);
-    return swarm->cards[seat];
+    return swarm->records[seat];
 }
 
 static p2p_status
@@ -74,12 +74,12 @@ START_TEST(only_the_admitting_key_signs)
 {
     size_t seat;
 
-    ck_assert_int_eq(p2p_swarm_fill_seat(signer, &founder, &card, &seat), P2P_EREFUSED);
+    ck_assert_int_eq(p2p_swarm_fill_seat(signer, &founder, &record, &seat), P2P_EREFUSED);
     ck_assert_int_eq(p2p_swarm_remove_member(signer, &founder, 0), P2P_EREFUSED);
     ck_assert_int_eq(p2p_swarm_remove_member(signer, &holder, 0), P2P_EINVAL);
     ck_assert_int_eq(take(seat_guest(signer, &holder).line), P2P_OK);
     ck_assert_str_eq(p2p_swarm_public_key(member, 2), guest.public_key);
-    ck_assert_int_eq(p2p_swarm_fill_seat(signer, &holder, &card, &seat), P2P_EINVAL);
+    ck_assert_int_eq(p2p_swarm_fill_seat(signer, &holder, &record, &seat), P2P_EINVAL);
 }
 END_TEST
 
@@ -99,7 +99,7 @@ START_TEST(a_forged_card_has_no_effect)
 
         changed.line[at] ^= 1;
         take(changed.line);
-        ck_assert_ptr_null(member->cards);
+        ck_assert_ptr_null(member->records);
     }
     p2p_swarm_destroy(&of_founder);
     p2p_swarm_destroy(&of_same_key);
@@ -113,7 +113,7 @@ START_TEST(an_old_or_repeated_card_has_no_effect)
     p2pi_seat removal;
 
     ck_assert_int_eq(p2p_swarm_remove_member(signer, &holder, 2), P2P_OK);
-    removal = signer->cards[2];
+    removal = signer->records[2];
     ck_assert_int_eq(take(removal.line), P2P_OK);
     ck_assert_int_eq(take(old.line), P2P_OK);
     ck_assert(p2pi_seats_is_empty(member, 2));
@@ -135,9 +135,9 @@ START_TEST(a_withheld_card_does_not_prevent_a_restart)
     ck_assert_int_eq(p2p_swarm_add_identity(member, "tcp://10.0.0.3:1", &guest), P2P_OK);
     ck_assert_int_eq(p2p_swarm_remove_member(signer, &holder, 1), P2P_OK);
     ck_assert_int_eq(p2p_swarm_remove_member(signer, &holder, 2), P2P_OK);
-    ck_assert_int_eq(p2pi_card_make(&card, "bonn", "tcp://10.0.0.3:1", &guest), P2P_OK);
-    ck_assert_int_eq(p2p_swarm_fill_seat(signer, &holder, &card, &seat), P2P_OK);
-    ck_assert_int_eq(take(signer->cards[seat].line), P2P_OK);
+    ck_assert_int_eq(p2pi_peer_record_make(&record, "bonn", "tcp://10.0.0.3:1", &guest), P2P_OK);
+    ck_assert_int_eq(p2p_swarm_fill_seat(signer, &holder, &record, &seat), P2P_OK);
+    ck_assert_int_eq(take(signer->records[seat].line), P2P_OK);
     ck_assert_str_eq(p2p_swarm_endpoint(member, 1), p2p_swarm_endpoint(member, 2));
     ck_assert_int_eq(p2p_swarm_set(member, "shard", "own"), P2P_OK);
     ck_assert_msg(p2pi_swarm_layout(member) == P2P_OK, "%s", p2p_last_error());
@@ -150,15 +150,15 @@ END_TEST
  */
 START_TEST(cards_outlast_a_restart)
 {
-    char folder[] = "/tmp/p2popt-seats-XXXXXX", path[64], cards[80];
+    char folder[] = "/tmp/p2popt-seats-XXXXXX", path[64], records[80];
     const p2pi_seat old = seat_guest(signer, &holder);
     FILE *file;
 
     ck_assert_ptr_nonnull(mkdtemp(folder));
     snprintf(path, sizeof path, "%s/swarm.yaml", folder);
-    snprintf(cards, sizeof cards, "%s.cards", path);
+    snprintf(records, sizeof records, "%s.cards", path);
     ck_assert_int_eq(p2p_swarm_write(signer, path), P2P_OK);
-    ck_assert_ptr_nonnull(file = fopen(cards, "w"));
+    ck_assert_ptr_nonnull(file = fopen(records, "w"));
     fprintf(file, "%.140s", old.line);
     fclose(file);
     tear_down();
@@ -170,7 +170,7 @@ START_TEST(cards_outlast_a_restart)
     ck_assert_int_eq(take(old.line), P2P_OK);
     ck_assert_uint_eq(p2pi_seats_members(member), 1);
     ck_assert_int_eq(p2p_swarm_rank_of(member, founder.public_key, &(size_t){ 0 }), P2P_EREFUSED);
-    ck_assert(unlink(path) == 0 && unlink(cards) == 0 && rmdir(folder) == 0);
+    ck_assert(unlink(path) == 0 && unlink(records) == 0 && rmdir(folder) == 0);
 }
 END_TEST
 

@@ -3,7 +3,7 @@
  * is a peer record, "KEY SIGNING-KEY ENDPOINT NAME". People compare two hashes to detect an impostor: the pair code
  * covers the inviter, one guest and its ticket, and the swarm code covers all members and the settings.
  */
-#include "core/swarm/card_text.h"
+#include "core/swarm/peer_record_text.h"
 #include "runner.h"
 #include "start/meeting/base32.h"
 #include "start/meeting/meeting_code.h"
@@ -114,9 +114,9 @@ static const char *const wrong_cards[] = {
 
 START_TEST(wrong_cards_are_refused)
 {
-    p2p_peer card;
+    p2p_peer record;
 
-    ck_fails(p2pi_card_parse(&card, wrong_cards[_i], strlen(wrong_cards[_i])), P2P_EPROTO, "peer record: ");
+    ck_fails(p2pi_peer_record_parse(&record, wrong_cards[_i], strlen(wrong_cards[_i])), P2P_EPROTO, "peer record: ");
 }
 END_TEST
 
@@ -124,12 +124,12 @@ static p2p_code
 code_of(const char *line, const char *key, const char *value)
 {
     p2p_swarm *swarm;
-    p2p_peer card;
+    p2p_peer record;
     p2p_code code;
 
     ck_ok(p2p_swarm_new(&swarm));
-    ck_ok(p2pi_card_parse(&card, line, strlen(line)));
-    ck_ok(p2pi_swarm_add_card(swarm, &card));
+    ck_ok(p2pi_peer_record_parse(&record, line, strlen(line)));
+    ck_ok(p2pi_swarm_add_peer_record(swarm, &record));
     ck_ok(p2p_swarm_set(swarm, key, value));
     code = p2p_swarm_code(swarm);
     p2p_swarm_destroy(&swarm);

@@ -57,7 +57,7 @@ take_constants(trial *t, size_t i)
 }
 
 static int
-is_game(const trial *t)
+is_vi(const trial *t)
 {
     return (p2p_problem_flags(t->problems[0]) & P2P_PROBLEM_GAME) != 0;
 }
@@ -132,10 +132,10 @@ trial_open(trial *t, trial_setup setup)
     for (size_t i = 0; i < t->n; i++) {
         ck_ok(p2p_problem_new_builtin(&t->problems[i], setup.problem, NULL, type, i, t->n, setup.seed));
         take_constants(t, i);
-        if (strncmp(setup.problem, "quadratic", 9) == 0 && !is_game(t))
+        if (strncmp(setup.problem, "quadratic", 9) == 0 && !is_vi(t))
             read_quadratic(t, i);
     }
-    if (is_game(t))
+    if (is_vi(t))
         solve_game(t);
     else
         trial_optimum(t, NULL);

@@ -7,7 +7,7 @@
  */
 #include "core/base/text.h"
 #include "core/node/protocol/components.h"
-#include "core/swarm/description.h"
+#include "core/swarm/configuration.h"
 #include "core/wire/header.h"
 #include "post_office.h"
 #include "swarms.h"

@@ -46,7 +46,7 @@ START_TEST(granularity_makes_the_compressor)
     const p2p_problem_definition table = {
         .size = sizeof table, .layers = layers, .layer_count = cases[_i].layers, .gradient = no_gradient
     };
-    p2pi_description v = { .dtype = cases[_i].type };
+    p2pi_configuration v = { .dtype = cases[_i].type };
     p2p_problem *problem;
     char text[P2PI_SPEC_MAX];
 

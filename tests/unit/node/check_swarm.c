@@ -1,7 +1,7 @@
 /* The swarm configuration: in memory, as a file, and the errors that a file can contain. */
 #include "runner.h"
 
-#include "core/swarm/description.h"
+#include "core/swarm/configuration.h"
 
 #include <p2popt/internal/listing.h>
 #include <p2popt/internal/swarm_details.h>

@@ -1,6 +1,6 @@
 #include "post_office.h"
 
-#include "core/swarm/description.h"
+#include "core/swarm/configuration.h"
 
 #include <math.h>
 #include <stdlib.h>

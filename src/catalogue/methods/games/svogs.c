@@ -14,12 +14,12 @@
  * Source: Zhang et al., "Near-optimal distributed minimax optimization under the second-order similarity", NeurIPS
  * 2024.
  */
-#include "catalogue/methods/games/inner_game.h"
+#include "catalogue/methods/games/inner_vi.h"
 
 #include <math.h>
 
 typedef struct {
-    p2pi_inner_game inner;
+    p2pi_inner_vi inner;
     double alpha;
     int64_t part;
     p2p_collective *snapshot, *message, *point; /* F_j(w'), q_j, and x from node 0 */

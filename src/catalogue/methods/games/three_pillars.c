@@ -15,10 +15,10 @@
  * communications for distributed variational inequalities", NeurIPS 2023, arXiv:2302.07615; Beznosikov, Gasnikov,
  * arXiv:2206.09446.
  */
-#include "catalogue/methods/games/inner_game.h"
+#include "catalogue/methods/games/inner_vi.h"
 
 typedef struct {
-    p2pi_inner_game inner;
+    p2pi_inner_vi inner;
     p2p_collective *point, *value;      /* u or x, and F_0 at this point */
     p2p_collective *message, *snapshot; /* q_i, F_i(w) */
     p2p_vec own, first, all;            /* F_i(w), F_0(w), F(w) */

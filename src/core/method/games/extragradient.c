@@ -196,10 +196,10 @@ start_descent_ascent(basic *self, p2p_method_context *m)
 {
     const double L = m->setting->smoothness, mu = m->setting->convexity;
     const unsigned flags = p2p_problem_flags(m->problem);
-    const bool game = (flags & P2P_PROBLEM_GAME) && L > 0;
-    const double stable = game && mu > 0 ? 1.5 * mu / L * (1 - self->momentum) / (1 + self->momentum) : INFINITY;
+    const bool vi = (flags & P2P_PROBLEM_GAME) && L > 0;
+    const double stable = vi && mu > 0 ? 1.5 * mu / L * (1 - self->momentum) / (1 + self->momentum) : INFINITY;
 
-    if (game && mu == 0 && !(flags & P2P_PROBLEM_PROX) && p2p_is_auto(m->step))
+    if (vi && mu == 0 && !(flags & P2P_PROBLEM_PROX) && p2p_is_auto(m->step))
         return p2p_fail(P2P_ENOTSUP,
                         "method \"%s\": no step size is safe for a variational inequality that is not strongly "
                         "monotone; set step explicitly",

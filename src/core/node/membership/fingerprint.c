@@ -31,7 +31,7 @@
  * sites have pooled their column statistics.
  */
 static p2p_status
-add_written_compressor(p2pi_hello *hello, const p2pi_description *v)
+add_written_compressor(p2pi_hello *hello, const p2pi_configuration *v)
 {
     P2P_TRY(p2pi_hello_add(hello, "compressor", "%s", v->compressor.s));
     P2P_TRY(p2pi_hello_add(hello, "granularity", "%s", v->granularity.s));
@@ -116,7 +116,7 @@ add_problem(p2pi_hello *hello, const p2pi_node_state *node, const p2p_problem *p
  * data sets. Sites that pool their column statistics compare the pooled result instead.
  */
 static p2p_status
-add_scales(p2pi_hello *hello, const p2pi_description *v, const p2p_problem *problem)
+add_scales(p2pi_hello *hello, const p2pi_configuration *v, const p2p_problem *problem)
 {
     const p2pi_scales *scales = p2pi_plan_constants(v, problem, 0).scales;
     uint32_t sum = 0;
@@ -133,7 +133,7 @@ add_scales(p2pi_hello *hello, const p2pi_description *v, const p2p_problem *prob
 
 /* Add the plug-ins in use, because two plug-ins can register different code under the same name. */
 static p2p_status
-add_plugins(p2pi_hello *hello, const p2pi_description *v)
+add_plugins(p2pi_hello *hello, const p2pi_configuration *v)
 {
     char text[P2PI_FIELD_VALUE_MAX];
 
@@ -193,7 +193,7 @@ add_plain_keys(p2pi_hello *hello, const p2pi_node_state *node, key_comparison co
 static p2p_status
 add_fixed(p2pi_hello *hello, const p2pi_node_state *node, p2p_problem *problem)
 {
-    const p2pi_description *v = node->values;
+    const p2pi_configuration *v = node->values;
     const p2p_topology *t = node->layout->topology;
     p2p_text graph;
     const char *topology = v->topology.traits & P2P_SPEC_FILE ? "file" : graph.s;
@@ -253,7 +253,7 @@ add_layers(p2pi_hello *hello, const p2p_problem *problem)
 
 /* The applications' optimisers must agree on whether they keep second moments, because these need extra messages. */
 static p2p_status
-add_optimiser(p2pi_hello *hello, const p2pi_description *v, const p2p_problem *problem)
+add_optimiser(p2pi_hello *hello, const p2pi_configuration *v, const p2p_problem *problem)
 {
     if (!p2pi_plan_uses_optimiser(v, problem))
         return P2P_OK;
@@ -282,7 +282,7 @@ add_window(p2pi_hello *hello, const p2p_problem *problem)
 static p2p_status
 add_changeable(p2pi_hello *hello, const p2pi_node_state *node, const p2pi_data_marks *data)
 {
-    const p2pi_description *v = node->values;
+    const p2pi_configuration *v = node->values;
     char tolerance[32];
 
     p2pi_text_real(tolerance, sizeof tolerance, v->tolerance);

@@ -41,7 +41,7 @@ put_uint(summed_file *out, uint64_t value, size_t width)
 }
 
 p2p_status
-p2pi_state_file_write(const p2pi_service_state *state, const char *path)
+p2pi_state_file_write(const p2pi_continuous_state *state, const char *path)
 {
     summed_file out = { .sum = 0 };
 
@@ -84,7 +84,7 @@ read_finite(p2pi_reader *r, double *values, size_t count)
 }
 
 static p2p_status
-read_body(p2pi_service_state *out, p2pi_reader r, p2pi_arena *arena)
+read_body(p2pi_continuous_state *out, p2pi_reader r, p2pi_arena *arena)
 {
     out->name = p2pi_read_uint(&r, 8);
     out->time = p2pi_read_uint(&r, 8);
@@ -109,12 +109,12 @@ read_body(p2pi_service_state *out, p2pi_reader r, p2pi_arena *arena)
 }
 
 p2p_status
-p2pi_state_file_decode(p2pi_service_state *out, const uint8_t *bytes, size_t len, p2pi_arena *arena)
+p2pi_state_file_decode(p2pi_continuous_state *out, const uint8_t *bytes, size_t len, p2pi_arena *arena)
 {
     const size_t head = sizeof magic_and_version;
     p2pi_reader sum;
 
-    *out = (p2pi_service_state){ 0 };
+    *out = (p2pi_continuous_state){ 0 };
     if (len < head + SUM || memcmp(bytes, magic_and_version, head) != 0)
         return p2p_fail(P2P_EPARSE, "damaged: expected \"p2pstate\" and version 1 at its start");
     sum = p2pi_reader_of(bytes + len - SUM, SUM);
@@ -124,7 +124,7 @@ p2pi_state_file_decode(p2pi_service_state *out, const uint8_t *bytes, size_t len
 }
 
 p2p_status
-p2pi_state_file_read(p2pi_service_state *out, const char *path, p2pi_arena *arena)
+p2pi_state_file_read(p2pi_continuous_state *out, const char *path, p2pi_arena *arena)
 {
     uint8_t *bytes;
     size_t len;

@@ -26,13 +26,13 @@ typedef struct {
     p2pi_numbers agreed[P2PI_AGREE_PHASES];
     p2pi_span columns;
     p2p_vec model; /* of doubles */
-} p2pi_service_state;
+} p2pi_continuous_state;
 
 /** P2P_EIO, P2P_ENOMEM: the old file is unchanged. */
-p2p_status p2pi_state_file_write(const p2pi_service_state *state, const char *path);
+p2p_status p2pi_state_file_write(const p2pi_continuous_state *state, const char *path);
 /** Decode untrusted bytes, allocating the columns and the model from `arena`. P2P_EPARSE, P2P_ENOMEM. */
-p2p_status p2pi_state_file_decode(p2pi_service_state *out, const uint8_t *bytes, size_t len, p2pi_arena *arena);
+p2p_status p2pi_state_file_decode(p2pi_continuous_state *out, const uint8_t *bytes, size_t len, p2pi_arena *arena);
 /** Read and decode a file. Further error: P2P_EIO. */
-p2p_status p2pi_state_file_read(p2pi_service_state *out, const char *path, p2pi_arena *arena);
+p2p_status p2pi_state_file_read(p2pi_continuous_state *out, const char *path, p2pi_arena *arena);
 
 #endif

@@ -4,7 +4,7 @@
 
 #include "core/node/checks/common/check_state.h"
 
-extern const p2pi_check_kind p2pi_check_of_minimisation, p2pi_check_of_game, p2pi_check_of_local_variables,
+extern const p2pi_check_kind p2pi_check_of_minimisation, p2pi_check_of_vi, p2pi_check_of_local_variables,
     p2pi_final_check;
 
 p2pi_final_evaluations *p2pi_final_evaluations_new(p2pi_arena *arena, p2p_problem *validation);

@@ -122,7 +122,7 @@ draw_of(const p2pi_checker *self)
 
 /* A neural network cannot start with equal weights, because its hidden units would stay identical. */
 static bool
-may_be_network(const p2pi_checker *self)
+may_be_neural_network(const p2pi_checker *self)
 {
     const p2p_problem *problem = self->problem;
     const p2p_view start = p2p_view_of(self->final->start);
@@ -138,7 +138,8 @@ may_be_network(const p2pi_checker *self)
 static bool
 may_draw_more(const p2pi_checker *self)
 {
-    return !p2pi_check_asks_application(self) && (self->problem->dim <= P2PI_SMALL_DIM_MAX || !may_be_network(self));
+    return !p2pi_check_asks_application(self) &&
+           (self->problem->dim <= P2PI_SMALL_DIM_MAX || !may_be_neural_network(self));
 }
 
 /*
@@ -174,7 +175,7 @@ take_answer(p2pi_checker *self, double value)
 static p2p_status
 compute_gradient(p2pi_checker *self)
 {
-    const p2pi_description *v = self->node->values;
+    const p2pi_configuration *v = self->node->values;
     const p2p_batch batch = { (size_t)v->batch, false };
     size_t *rows = self->final->rows, count = 0;
 
@@ -332,8 +333,9 @@ conclude(p2pi_checker *self, uint64_t bits, p2pi_judgement *j)
         const size_t sites = (size_t)self->s->contributors;
 
         self->scores.of[P2PI_SCORE_STEEPNESS] = (p2pi_score){ p2pi_slope_test_steepness(slopes, sites), 1 };
-        self->scores.missed = p2pi_slope_test_missed(slopes, sites, may_be_network(self), p2p_view_of(self->point),
-                                                     p2pi_engine_vector(self->engine, P2PI_NOISE_LEVELS));
+        self->scores.missed =
+            p2pi_slope_test_missed(slopes, sites, may_be_neural_network(self), p2p_view_of(self->point),
+                                   p2pi_engine_vector(self->engine, P2PI_NOISE_LEVELS));
         j->result.findings.unsolved = self->scores.missed.count > 0 ? self->scores.missed.at[0] + 1 : 0;
     }
     j->result.nodes = (uint32_t)self->s->contributors;

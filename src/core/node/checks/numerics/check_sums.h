@@ -28,7 +28,7 @@ typedef enum {
     P2PI_NEEDS_POINT,    /* the gradient at the point, or any remaining evaluation of the final check */
     P2PI_NEEDS_PROBE,    /* at the probe for the blocks of the residual */
     P2PI_NEEDS_SCALES,   /* at the probe for its entries */
-    P2PI_NEEDS_GAME,     /* at a probe of a variational inequality */
+    P2PI_NEEDS_VI,       /* at a probe of a variational inequality */
     P2PI_NEEDS_JACOBIAN, /* at a probe for its Jacobian */
     P2PI_NEEDS_REPEAT,   /* at the point again, and then at the probe of a noise trial if that needs one */
     P2PI_NEEDS_CURVATURE /* at a probe for the curvature */
@@ -43,7 +43,7 @@ typedef struct {
     p2pi_entry_scale *scales;
     p2p_vec own, work;                     /* the gradient of this node; scratch within one call */
     p2pi_curvature_probes *probes;         /* NULL: no check measures the curvature */
-    p2pi_row_norm_probes *game;            /* of this point, or NULL. The owner sets it after p2pi_check_sums_begin */
+    p2pi_row_norm_probes *vi;              /* of this point, or NULL. The owner sets it after p2pi_check_sums_begin */
     double given_value;                    /* loss at the point, from an application-driven loop; NaN: none */
     struct p2pi_jacobian_probes *jacobian; /* to be measured at this point, or NULL. Set like `game` */
     p2pi_noise_trial trial;                /* begins with the first repeat. The owner provides `at_probe` */

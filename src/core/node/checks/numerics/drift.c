@@ -60,9 +60,9 @@ struct p2pi_drift {
 
 /* Entries are tracked in at most GROUPS groups of `stride`, except in a game, where each is tracked separately. */
 p2pi_drift *
-p2pi_drift_new(p2pi_arena *arena, size_t dim, bool is_game)
+p2pi_drift_new(p2pi_arena *arena, size_t dim, bool is_vi)
 {
-    const size_t stride = is_game ? 1 : dim / GROUPS + 1;
+    const size_t stride = is_vi ? 1 : dim / GROUPS + 1;
     const size_t count = (dim + stride - 1) / stride;
     p2pi_drift *self = p2pi_arena_take(arena, sizeof *self + count * sizeof *self->of);
 

@@ -23,7 +23,7 @@
 typedef struct p2pi_drift p2pi_drift;
 
 /** Allocates from the arena. Returns NULL if out of memory. */
-p2pi_drift *p2pi_drift_new(p2pi_arena *arena, size_t dim, bool is_game);
+p2pi_drift *p2pi_drift_new(p2pi_arena *arena, size_t dim, bool is_vi);
 /** Returns the state to checkpoint. Without it, a finished run would pass both tests when resumed. */
 void *p2pi_drift_memory(p2pi_drift *self, size_t *bytes);
 /** Record the iterate after `round` completed rounds out of `limit`. */

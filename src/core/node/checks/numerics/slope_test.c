@@ -264,7 +264,8 @@ insert_missed(const p2pi_slope_test *self, size_t k, p2pi_missed_entries *list)
  * shows that the gradient has little noise, as with a tiny feature under a penalty, and not that the entry is stuck.
  */
 p2pi_missed_entries
-p2pi_slope_test_missed(const p2pi_slope_test *self, size_t sites, bool may_be_network, p2p_view x, p2p_view levels)
+p2pi_slope_test_missed(const p2pi_slope_test *self, size_t sites, bool may_be_neural_network, p2p_view x,
+                       p2p_view levels)
 {
     const double slight = fmax(SLIGHT, pow(ENTRY_SIGNIFICANT / (double)sites, 2) * self->sums->variances);
     p2pi_missed_entries missed = { 0 };
@@ -282,14 +283,14 @@ p2pi_slope_test_missed(const p2pi_slope_test *self, size_t sites, bool may_be_ne
         const bool is_stuck = largest > NETWORK_SPREAD * m.size && !is_decay;
         const bool has_unit = levels.data != NULL && p2p_vec_get(levels, k) > 0;
         const bool is_quiet = has_unit && p2pi_is_steep(ratio_of(self, m));
-        const bool is_ignored = is_quiet || is_rare(m) || (may_be_network && !is_stuck);
+        const bool is_ignored = is_quiet || is_rare(m) || (may_be_neural_network && !is_stuck);
 
         if (is_ignored || ratio_of(self, m) <= slight)
             continue;
         insert_missed(self, k, &missed);
         count++;
     }
-    return may_be_network && count < NETWORK_SHARE * (double)self->dim ? (p2pi_missed_entries){ 0 } : missed;
+    return may_be_neural_network && count < NETWORK_SHARE * (double)self->dim ? (p2pi_missed_entries){ 0 } : missed;
 }
 
 bool

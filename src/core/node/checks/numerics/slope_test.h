@@ -48,8 +48,8 @@ void p2pi_slope_test_add(p2pi_slope_test *self, const uint8_t *sums);
 /** Returns the steepness, or NaN unless exactly `sites` sites contributed. */
 double p2pi_slope_test_steepness(const p2pi_slope_test *self, size_t sites);
 /** Returns the entries that x has missed because of their scale. `levels` (variable_units.h) may have no data. */
-p2pi_missed_entries p2pi_slope_test_missed(const p2pi_slope_test *self, size_t sites, bool may_be_network, p2p_view x,
-                                           p2p_view levels);
+p2pi_missed_entries p2pi_slope_test_missed(const p2pi_slope_test *self, size_t sites, bool may_be_neural_network,
+                                           p2p_view x, p2p_view levels);
 /** Returns true if a model with this steepness is far from the solution. */
 bool p2pi_is_steep(double steepness);
 

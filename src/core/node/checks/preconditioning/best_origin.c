@@ -57,7 +57,7 @@ p2pi_best_note_point(p2pi_checker *self)
     const bool begins_leg = self->trip.owns_point && self->trip.spacing == 0;
     const size_t bytes = p2pi_check_vector_bytes(self), dim = self->node->dim;
 
-    if (best->x.data != NULL || self->node->values->is_service || self->sums.probes == NULL)
+    if (best->x.data != NULL || self->node->values->is_continuous || self->sums.probes == NULL)
         return;
     if (!begins_leg && !self->s->attempts.has_lbfgs_restart)
         return;

@@ -63,7 +63,7 @@ meets_tolerance(const p2pi_checker *self, const p2pi_check_result *result)
 bool
 p2pi_check_ends_run(const p2pi_checker *self, const p2pi_check_result *result)
 {
-    return !self->node->values->is_service && (meets_tolerance(self, result) || (result->flags & P2PI_ENDS_RUN));
+    return !self->node->values->is_continuous && (meets_tolerance(self, result) || (result->flags & P2PI_ENDS_RUN));
 }
 
 /* ---- results */
@@ -144,7 +144,7 @@ adopt_end(p2pi_checker *self, const p2pi_check_result *result, uint32_t countdow
 void
 p2pi_check_begin_end(p2pi_checker *self, const p2pi_check_result *result)
 {
-    P2PI_ASSERT(self->s->wave == P2PI_WAVE_GRADIENTS && !self->node->values->is_service);
+    P2PI_ASSERT(self->s->wave == P2PI_WAVE_GRADIENTS && !self->node->values->is_continuous);
     if (!p2pi_check_is_final(self))
         memset(self->missing, 0, p2pi_rank_set_bytes(self->node));
     p2pi_rank_set_join(self->node, self->missing, self->node->tree.missing);
@@ -386,9 +386,9 @@ p2pi_checker_describe(const p2pi_checker *self, p2p_verdict *out)
     if (!self->s->has_ray || out->outcome != P2P_NOT_CONVERGED)
         return;
     out->has_ray = 1;
-    if (self->game != NULL && p2pi_precond_exists(&self->precond))
+    if (self->vi != NULL && p2pi_precond_exists(&self->precond))
         out->growing_count = p2pi_infeasibility_ray_entries(self->problem, &self->precond, out->growing, most);
-    else if (self->game == NULL && self->start.dim > 0)
+    else if (self->vi == NULL && self->start.dim > 0)
         out->growing_count = p2pi_descent_ray_entries(self->problem, p2p_view_of(self->point),
                                                       p2p_view_of(self->start), out->growing, most);
 }

@@ -41,9 +41,9 @@ p2pi_final_average_begin(p2pi_machine *self)
 void
 p2pi_final_average_follow(p2pi_machine *self, size_t i)
 {
-    if (self->node.in_final_average || !p2pi_inbox_has_beat(self->inbox, i))
+    if (self->node.in_final_average || !p2pi_inbox_has_keepalive(self->inbox, i))
         return;
-    p2pi_termination_merge_stop(&self->termination, p2pi_inbox_stop_of_beats(self->inbox, i));
+    p2pi_termination_merge_stop(&self->termination, p2pi_inbox_stop_of_keepalives(self->inbox, i));
     p2pi_inbox_give_up(self->inbox, i);
     p2pi_straggler_catch_up(self->straggler, (uint32_t)self->node.values->rounds);
 }
@@ -83,13 +83,13 @@ p2pi_final_average_is_due(const p2pi_machine *self)
 p2p_status
 p2pi_final_average_send(p2pi_machine *self)
 {
-    const p2pi_task beat = { .kind = P2PI_TASK_SEND, .hop = self->final_average.hops };
+    const p2pi_task keepalive = { .kind = P2PI_TASK_SEND, .hop = self->final_average.hops };
 
     p2pi_outbox_hold(self->outbox);
     p2pi_app_requests_send(self);
     p2pi_checker_send(self->final_check, self->final_average.hops);
-    p2pi_inbox_await_beat(self->inbox);
-    return p2pi_outbox_vector(self->outbox, &beat);
+    p2pi_inbox_await_keepalive(self->inbox);
+    return p2pi_outbox_vector(self->outbox, &keepalive);
 }
 
 /*

@@ -6,7 +6,7 @@
 
 #include "core/aggregate/aggregator_family.h"
 #include "core/base/assertion.h"
-#include "core/node/protocol/continuous/service.h"
+#include "core/node/protocol/continuous/continuous_mode.h"
 #include "core/node/protocol/monitoring/recording.h"
 #include "core/node/protocol/recovery/edge_events.h"
 #include "core/node/protocol/recovery/rejoin.h"
@@ -33,7 +33,7 @@ log_granularity(const p2pi_machine *self, int level)
 static void
 log_mixing(const p2pi_machine *self, int level)
 {
-    const p2pi_description *v = self->node.values;
+    const p2pi_configuration *v = self->node.values;
 
     if ((v->mixing.traits & P2P_SPEC_SETS_WEIGHTS) && !p2pi_aggregator_is_weighted(v->aggregator.s))
         p2pi_node_log(&self->node, level,
@@ -135,7 +135,7 @@ p2pi_first_round_begin(p2pi_machine *self, bool joining)
         self->absent_from = p2pi_round_count_absent_from(&self->round_count, node);
         p2pi_outbox_forfeit_bulk(self->outbox);
     }
-    if (joining && !p2pi_service_has_one_member(self))
+    if (joining && !p2pi_continuous_has_one_member(self))
         p2pi_absences_join(p2pi_link_state_absences(self->link_state), node,
                            self->resumed.round > 0 ? node->round : self->absent_from);
     if (joining)

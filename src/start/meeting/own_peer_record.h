@@ -1,6 +1,6 @@
 /* Builds this site's peer record for a meeting: chooses its name and endpoint, and opens its port. */
-#ifndef P2PI_OWN_CARD_H
-#define P2PI_OWN_CARD_H
+#ifndef P2PI_OWN_PEER_RECORD_H
+#define P2PI_OWN_PEER_RECORD_H
 
 #include <p2popt/unstable/invitation.h>
 
@@ -22,12 +22,13 @@ p2p_status p2pi_meeting_conclude(p2p_invitation_config *given, p2p_invitation_co
  * @param earlier the endpoint used before a restart, or "". Its port overrides the default.
  * @return P2P_OK; P2P_EINVAL; P2P_EIO if the machine has no address or the port cannot be opened; P2P_ENOMEM.
  */
-p2p_status p2pi_own_card(p2p_peer *out, p2p_invitation_config *meeting, const char *address, const char *earlier);
+p2p_status p2pi_own_peer_record(p2p_peer *out, p2p_invitation_config *meeting, const char *address,
+                                const char *earlier);
 
 /**
  * Move the peer record and meeting->listen_fd to the next free port. Returns false if the port was given explicitly
  * or none is free.
  */
-bool p2pi_own_card_move(p2p_peer *card, p2p_invitation_config *meeting);
+bool p2pi_own_peer_record_move(p2p_peer *record, p2p_invitation_config *meeting);
 
 #endif

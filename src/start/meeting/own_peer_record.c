@@ -1,9 +1,9 @@
 /* Builds this site's peer record for a meeting: chooses its name and endpoint, and opens its port. */
-#include "start/meeting/own_card.h"
+#include "start/meeting/own_peer_record.h"
 
 #include "core/base/clock.h"
 #include "core/base/sized.h"
-#include "core/swarm/card_text.h"
+#include "core/swarm/peer_record_text.h"
 #include "core/swarm/swarm_yaml.h"
 #include "core/transport/dial/address.h"
 #include "core/transport/dial/dial.h"
@@ -195,18 +195,18 @@ find_endpoint(p2p_invitation_config *m, const char *address, const char *earlier
 }
 
 p2p_status
-p2pi_own_card(p2p_peer *out, p2p_invitation_config *meeting, const char *address, const char *earlier)
+p2pi_own_peer_record(p2p_peer *out, p2p_invitation_config *meeting, const char *address, const char *earlier)
 {
     char endpoint[ENDPOINT_SIZE], machine[256] = "";
 
     P2P_TRY(find_endpoint(meeting, address, earlier, endpoint));
     if (meeting->name != NULL)
-        return p2pi_card_make(out, meeting->name, endpoint, meeting->identity);
+        return p2pi_peer_record_make(out, meeting->name, endpoint, meeting->identity);
     gethostname(machine, sizeof machine - 1);
     machine[strcspn(machine, ".")] = '\0';
-    if (p2pi_card_make(out, machine, endpoint, meeting->identity) == P2P_OK)
+    if (p2pi_peer_record_make(out, machine, endpoint, meeting->identity) == P2P_OK)
         return P2P_OK;
-    return p2pi_card_make(out, NULL, endpoint, meeting->identity);
+    return p2pi_peer_record_make(out, NULL, endpoint, meeting->identity);
 }
 
 /*
@@ -214,19 +214,20 @@ p2pi_own_card(p2p_peer *out, p2p_invitation_config *meeting, const char *address
  * or none is free.
  */
 bool
-p2pi_own_card_move(p2p_peer *card, p2p_invitation_config *m)
+p2pi_own_peer_record_move(p2p_peer *record, p2p_invitation_config *m)
 {
-    char endpoint[ENDPOINT_SIZE], *colon = strrchr(card->endpoint, ':');
+    char endpoint[ENDPOINT_SIZE], *colon = strrchr(record->endpoint, ':');
     const unsigned port = m->listen_fd > 0 ? p2pi_listener_port(m->listen_fd) : 0;
     int fd;
 
     if (port < FIRST_PORT || port >= FIRST_PORT + PORTS || m->listen != NULL)
         return false;
-    if ((m->host != NULL && complete(m->host, endpoint)) || p2pi_listener_bind(&fd, card->endpoint, PORTS) != P2P_OK)
+    if ((m->host != NULL && complete(m->host, endpoint)) ||
+        p2pi_listener_bind(&fd, record->endpoint, PORTS) != P2P_OK)
         return false;
     close(m->listen_fd);
     m->listen_fd = fd;
-    snprintf(colon, sizeof card->endpoint - (size_t)(colon - card->endpoint), ":%u", p2pi_listener_port(fd));
-    p2pi_meeting_log(m, P2P_LOG_NOTICE, "a member already has that endpoint, so this site uses %s", card->endpoint);
+    snprintf(colon, sizeof record->endpoint - (size_t)(colon - record->endpoint), ":%u", p2pi_listener_port(fd));
+    p2pi_meeting_log(m, P2P_LOG_NOTICE, "a member already has that endpoint, so this site uses %s", record->endpoint);
     return true;
 }

@@ -12,8 +12,8 @@
  * Sources: Josephy, "Newton's method for generalized equations", 1979; Cottle, Pang, Stone, "The Linear
  * Complementarity Problem", section 4.5.
  */
-#ifndef P2PI_GAME_STEP_H
-#define P2PI_GAME_STEP_H
+#ifndef P2PI_VI_STEP_H
+#define P2PI_VI_STEP_H
 
 #include <p2popt/problem.h>
 #include <stdbool.h>
@@ -30,13 +30,13 @@ typedef struct {
 } p2pi_linear_game;
 
 /** Returns true if the problem is a VI whose feasible set consists of bounds and simplices, without a regulariser. */
-bool p2pi_game_step_supports(const p2p_problem *problem);
+bool p2pi_vi_step_supports(const p2p_problem *problem);
 /** Returns the number of doubles required in `work`. */
-size_t p2pi_game_step_work(size_t dim, const p2p_problem *constrained);
+size_t p2pi_vi_step_work(size_t dim, const p2p_problem *constrained);
 /**
  * Returns the step, which lies in `work` and may not be finite. Returns NULL if there are too many pivots, as can
  * happen if x is far from the solution or J is not monotone.
  */
-const double *p2pi_game_step(const p2pi_linear_game *game, double *work);
+const double *p2pi_vi_step(const p2pi_linear_game *vi, double *work);
 
 #endif

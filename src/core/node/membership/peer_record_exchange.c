@@ -1,9 +1,9 @@
 /*
  * Spreads the signed peer records (*cards*) of a swarm with dynamic membership, by resending them until each
  * neighbour reports the same digest. A *seat* is a rank that a member can occupy, and its newest record has the
- * highest serial number. See card_exchange.h.
+ * highest serial number. See peer_record_exchange.h.
  */
-#include "core/node/membership/card_exchange.h"
+#include "core/node/membership/peer_record_exchange.h"
 
 #include "core/base/cursor.h"
 #include "core/base/fail.h"
@@ -16,21 +16,21 @@ enum { REPEATS_PER_TIMEOUT = 4 };
 
 enum { DIGEST = 8 }; /* bytes */
 
-struct p2pi_card_exchange {
+struct p2pi_peer_record_exchange {
     const p2pi_node_state *node;
     p2pi_outbox *outbox;
     p2p_swarm *swarm;  /* shallow copy of the configuration; owns only its peer records */
-    uint32_t *serials; /* by seat: last serial number seen by p2pi_card_exchange_next */
+    uint32_t *serials; /* by seat: last serial number seen by p2pi_peer_record_exchange_next */
     struct {
         uint32_t session;     /* the neighbour's session, to which the fields below apply */
         uint64_t named, sent; /* digests last received from and last sent to the neighbour */
         double sent_at;
-        bool has_matched; /* latched by p2pi_card_exchange_lags once the session is up to date */
+        bool has_matched; /* latched by p2pi_peer_record_exchange_lags once the session is up to date */
     } of[];
 };
 
 p2p_status
-p2pi_card_exchange_new(p2pi_card_exchange **out, p2pi_node_state *node, p2pi_outbox *outbox)
+p2pi_peer_record_exchange_new(p2pi_peer_record_exchange **out, p2pi_node_state *node, p2pi_outbox *outbox)
 {
     const size_t seats = (size_t)node->values->seats;
     p2p_swarm *swarm = p2pi_arena_take(node->arena, sizeof *swarm);
@@ -39,8 +39,8 @@ p2pi_card_exchange_new(p2pi_card_exchange **out, p2pi_node_state *node, p2pi_out
     if (swarm == NULL || serials == NULL)
         return P2P_ENOMEM;
     *swarm = *node->swarm;
-    swarm->cards = NULL;
-    *out = P2PI_COMPONENT(p2pi_card_exchange, node, .outbox = outbox, .swarm = swarm, .serials = serials);
+    swarm->records = NULL;
+    *out = P2PI_COMPONENT(p2pi_peer_record_exchange, node, .outbox = outbox, .swarm = swarm, .serials = serials);
     if (*out == NULL)
         return P2P_ENOMEM;
     P2P_TRY(p2pi_seats_copy(swarm, node->swarm));
@@ -57,23 +57,23 @@ p2pi_card_exchange_new(p2pi_card_exchange **out, p2pi_node_state *node, p2pi_out
 }
 
 void
-p2pi_card_exchange_free(p2pi_card_exchange *self)
+p2pi_peer_record_exchange_free(p2pi_peer_record_exchange *self)
 {
     if (self != NULL)
-        free(self->swarm->cards);
+        free(self->swarm->records);
 }
 
 size_t
-p2pi_card_exchange_longest(const p2pi_node_state *node)
+p2pi_peer_record_exchange_longest(const p2pi_node_state *node)
 {
-    return DIGEST + (size_t)node->values->seats * P2PI_SIGNED_CARD_TEXT;
+    return DIGEST + (size_t)node->values->seats * P2PI_SIGNED_PEER_RECORD_TEXT;
 }
 
 /*
  * Hash the serial numbers of all seats. The digest is 0 until a record is issued, so the founders exchange nothing.
  */
 static uint64_t
-digest_of(const p2pi_card_exchange *self)
+digest_of(const p2pi_peer_record_exchange *self)
 {
     uint64_t digest = 0;
 
@@ -87,9 +87,9 @@ digest_of(const p2pi_card_exchange *self)
  * message.
  */
 static void
-send_to(p2pi_card_exchange *self, size_t i, const char *cards)
+send_to(p2pi_peer_record_exchange *self, size_t i, const char *records)
 {
-    const size_t len = DIGEST + strlen(cards);
+    const size_t len = DIGEST + strlen(records);
     uint8_t *bytes = malloc(len);
     p2pi_writer w;
 
@@ -97,14 +97,14 @@ send_to(p2pi_card_exchange *self, size_t i, const char *cards)
         return;
     w = p2pi_writer_of(bytes, len);
     p2pi_write_uint(&w, digest_of(self), DIGEST);
-    p2pi_write_bytes(&w, cards, len - DIGEST);
-    p2pi_outbox_control(self->outbox, i, P2PI_CARDS, 0, bytes, len);
+    p2pi_write_bytes(&w, records, len - DIGEST);
+    p2pi_outbox_control(self->outbox, i, P2PI_PEER_RECORDS, 0, bytes, len);
     free(bytes);
 }
 
 /* Reset the state for a neighbour that has restarted, because it may now hold different records. */
 static void
-follow_session(p2pi_card_exchange *self, size_t i)
+follow_session(p2pi_peer_record_exchange *self, size_t i)
 {
     if (self->of[i].session == self->node->sessions[i].number)
         return;
@@ -118,10 +118,10 @@ follow_session(p2pi_card_exchange *self, size_t i)
  * retransmission interval.
  */
 void
-p2pi_card_exchange_send(p2pi_card_exchange *self)
+p2pi_peer_record_exchange_send(p2pi_peer_record_exchange *self)
 {
     const uint64_t digest = self != NULL ? digest_of(self) : 0;
-    char *cards = NULL;
+    char *records = NULL;
 
     for (size_t i = 0; digest != 0 && i < self->node->near.degree; i++) {
         const p2pi_node_state *node = self->node;
@@ -131,26 +131,26 @@ p2pi_card_exchange_send(p2pi_card_exchange *self)
             (self->of[i].sent == digest &&
              node->now - self->of[i].sent_at < node->values->round_timeout / REPEATS_PER_TIMEOUT))
             continue;
-        if (cards == NULL && (cards = p2pi_seats_text(self->swarm)) == NULL)
+        if (records == NULL && (records = p2pi_seats_text(self->swarm)) == NULL)
             return;
-        send_to(self, i, cards);
+        send_to(self, i, records);
         self->of[i].sent = digest;
         self->of[i].sent_at = node->now;
     }
-    free(cards);
+    free(records);
 }
 
 /*
  * Merging fails with P2P_EPROTO if a record is forged or damaged. Records are acknowledged only if the digests then
- * match; otherwise p2pi_card_exchange_send replies with this node's records. Acknowledgements are not answered.
+ * match; otherwise p2pi_peer_record_exchange_send replies with this node's records. Acknowledgements are not answered.
  */
 p2pi_change
-p2pi_card_exchange_take(p2pi_card_exchange *self, const p2pi_node_message *message)
+p2pi_peer_record_exchange_take(p2pi_peer_record_exchange *self, const p2pi_node_message *message)
 {
     const size_t i = message->from, len = message->header.payload;
     p2pi_reader r = p2pi_reader_of(message->payload, len);
 
-    if (len < DIGEST || len > p2pi_card_exchange_longest(self->node))
+    if (len < DIGEST || len > p2pi_peer_record_exchange_longest(self->node))
         return p2pi_because(P2PI_INVALID,
                             "peer records of %zu bytes: expected a digest, and at most one record per seat", len);
     follow_session(self, i);
@@ -164,13 +164,13 @@ p2pi_card_exchange_take(p2pi_card_exchange *self, const p2pi_node_message *messa
 }
 
 p2p_status
-p2pi_card_exchange_admit(p2pi_card_exchange *self, const p2p_swarm *swarm)
+p2pi_peer_record_exchange_admit(p2pi_peer_record_exchange *self, const p2p_swarm *swarm)
 {
     return p2pi_seats_copy(self->swarm, swarm);
 }
 
 uint32_t
-p2pi_card_exchange_next(p2pi_card_exchange *self)
+p2pi_peer_record_exchange_next(p2pi_peer_record_exchange *self)
 {
     for (uint32_t seat = 0; seat < self->node->values->seats; seat++)
         if (self->serials[seat] != p2pi_seats_serial(self->swarm, seat)) {
@@ -185,7 +185,7 @@ p2pi_card_exchange_next(p2pi_card_exchange *self)
  * starts out occupied, so its first record is already a removal.
  */
 uint64_t
-p2pi_card_exchange_removals(const p2pi_card_exchange *self)
+p2pi_peer_record_exchange_removals(const p2pi_peer_record_exchange *self)
 {
     uint64_t removals = 0;
 
@@ -201,18 +201,19 @@ p2pi_card_exchange_removals(const p2pi_card_exchange *self)
  * Test: a_removal_ends_the_harm.
  */
 bool
-p2pi_card_exchange_lags(p2pi_card_exchange *self, size_t i)
+p2pi_peer_record_exchange_lags(p2pi_peer_record_exchange *self, size_t i)
 {
     if (self == NULL)
         return false;
     follow_session(self, i);
     if (!self->of[i].has_matched)
-        self->of[i].has_matched = self->of[i].named == digest_of(self) || p2pi_card_exchange_removals(self) == 0;
+        self->of[i].has_matched =
+            self->of[i].named == digest_of(self) || p2pi_peer_record_exchange_removals(self) == 0;
     return !self->of[i].has_matched;
 }
 
 void
-p2pi_card_exchange_restart(p2pi_card_exchange *self)
+p2pi_peer_record_exchange_restart(p2pi_peer_record_exchange *self)
 {
     if (self != NULL)
         memset(self->of, 0, self->node->near.degree * sizeof *self->of);

@@ -2,11 +2,11 @@
  * Converts peer records (p2p_peer) to and from configuration entries and the one-line format "KEY SIGNING-KEY
  * ENDPOINT NAME".
  */
-#include "core/swarm/card_text.h"
+#include "core/swarm/peer_record_text.h"
 
 #include "core/base/fail.h"
 #include "core/base/span.h"
-#include "core/swarm/description.h"
+#include "core/swarm/configuration.h"
 
 #include <p2popt/internal/swarm_details.h>
 #include <stdio.h>
@@ -16,13 +16,13 @@
 #define ALPHANUMERIC "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 
 p2p_status
-p2pi_swarm_add_card(p2p_swarm *swarm, const p2p_peer *card)
+p2pi_swarm_add_peer_record(p2p_swarm *swarm, const p2p_peer *record)
 {
     const size_t rank = swarm->count;
 
-    P2P_TRY(p2p_swarm_add(swarm, card->endpoint, card->public_key));
-    P2P_TRY(p2p_swarm_set_signing_key(swarm, rank, card->signing_key));
-    return card->name[0] != '\0' ? p2p_swarm_set_node_name(swarm, rank, card->name) : P2P_OK;
+    P2P_TRY(p2p_swarm_add(swarm, record->endpoint, record->public_key));
+    P2P_TRY(p2p_swarm_set_signing_key(swarm, rank, record->signing_key));
+    return record->name[0] != '\0' ? p2p_swarm_set_node_name(swarm, rank, record->name) : P2P_OK;
 }
 
 /* Returns false if the text does not fit. It may be NULL. */
@@ -33,7 +33,7 @@ copy(char *field, size_t cap, const char *text)
 }
 
 void
-p2pi_swarm_card(const p2p_swarm *swarm, size_t rank, p2p_peer *out)
+p2pi_swarm_peer_record(const p2p_swarm *swarm, size_t rank, p2p_peer *out)
 {
     copy(out->name, sizeof out->name, p2p_swarm_node_name(swarm, rank));
     copy(out->endpoint, sizeof out->endpoint, p2p_swarm_endpoint(swarm, rank));
@@ -83,28 +83,28 @@ has_usable_host(const char *endpoint)
 
 /* A peer record is valid if a configuration accepts it and it does not refer to a local file. */
 static p2p_status
-check(const p2p_peer *card)
+check(const p2p_peer *record)
 {
     p2p_swarm *trial;
     p2p_status st;
 
-    if (!consists_of(card->endpoint, ".:/_-[]%") || strncmp(card->endpoint, "ipc:", 4) == 0)
+    if (!consists_of(record->endpoint, ".:/_-[]%") || strncmp(record->endpoint, "ipc:", 4) == 0)
         return p2p_fail(P2P_EINVAL, "the endpoint is invalid: expected tcp://HOST:PORT, relay://HOST:PORT or nat");
-    if (!has_usable_host(card->endpoint))
+    if (!has_usable_host(record->endpoint))
         return p2p_fail(P2P_EINVAL,
                         "endpoint %.80s: expected an address, or a host name that begins with a letter or a digit",
-                        card->endpoint);
-    if (!is_key(card->public_key) || !is_key(card->signing_key))
+                        record->endpoint);
+    if (!is_key(record->public_key) || !is_key(record->signing_key))
         return p2p_fail(P2P_EINVAL, "a key is invalid: expected 40 characters of Z85");
     st = p2p_swarm_new(&trial);
     if (st == P2P_OK)
-        st = p2pi_swarm_add_card(trial, card);
+        st = p2pi_swarm_add_peer_record(trial, record);
     p2p_swarm_destroy(&trial);
     return st;
 }
 
 p2p_status
-p2pi_card_make(p2p_peer *out, const char *name, const char *endpoint, const p2p_identity *identity)
+p2pi_peer_record_make(p2p_peer *out, const char *name, const char *endpoint, const p2p_identity *identity)
 {
     memset(out, 0, sizeof *out);
     if (!copy(out->name, sizeof out->name, name))
@@ -117,16 +117,17 @@ p2pi_card_make(p2p_peer *out, const char *name, const char *endpoint, const p2p_
 }
 
 bool
-p2pi_card_is_same_site(const p2p_peer *a, const p2p_peer *b)
+p2pi_peer_record_is_same_site(const p2p_peer *a, const p2p_peer *b)
 {
     return strcmp(a->public_key, b->public_key) == 0 && strcmp(a->signing_key, b->signing_key) == 0 &&
            strcmp(a->endpoint, b->endpoint) == 0;
 }
 
 void
-p2pi_card_format(const p2p_peer *card, char text[P2PI_CARD_TEXT])
+p2pi_peer_record_format(const p2p_peer *record, char text[P2PI_PEER_RECORD_TEXT])
 {
-    snprintf(text, P2PI_CARD_TEXT, "%s %s %s %s", card->public_key, card->signing_key, card->endpoint, card->name);
+    snprintf(text, P2PI_PEER_RECORD_TEXT, "%s %s %s %s", record->public_key, record->signing_key, record->endpoint,
+             record->name);
 }
 
 /* Take a field and the space after it. Returns false if it is missing or too long. */
@@ -144,7 +145,7 @@ take(p2pi_span *rest, char *field, size_t cap)
 }
 
 p2p_status
-p2pi_card_parse(p2p_peer *out, const char *text, size_t len)
+p2pi_peer_record_parse(p2p_peer *out, const char *text, size_t len)
 {
     p2pi_span rest = { text, len };
     p2p_status st;

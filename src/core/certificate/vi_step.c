@@ -1,5 +1,5 @@
 /*
- * Computes the Newton step s of a variational inequality by parametric principal pivoting (game_step.h). With the
+ * Computes the Newton step s of a variational inequality by parametric principal pivoting (vi_step.h). With the
  * operator g and its Jacobian J at x, and the projection P onto the feasible set,
  *
  *     x + s = P(x + s - (g + J s))
@@ -13,7 +13,7 @@
  * straight line towards the true solution for the present active set, until an unknown reaches a bound or a force
  * changes its sign. That unknown is held or released, which gives the next line. If J is monotone, the path is unique.
  */
-#include "core/certificate/game_step.h"
+#include "core/certificate/vi_step.h"
 
 #include "core/problem/limits.h"
 
@@ -40,7 +40,7 @@ typedef struct {
 } path;
 
 bool
-p2pi_game_step_supports(const p2p_problem *problem)
+p2pi_vi_step_supports(const p2p_problem *problem)
 {
     if (!(problem->flags & P2P_PROBLEM_GAME) || !p2pi_set_is_preconditionable(problem))
         return false;
@@ -61,7 +61,7 @@ count_unknowns(size_t dim, const p2p_problem *constrained)
 }
 
 size_t
-p2pi_game_step_work(size_t dim, const p2p_problem *constrained)
+p2pi_vi_step_work(size_t dim, const p2p_problem *constrained)
 {
     const size_t n = count_unknowns(dim, constrained);
 
@@ -94,15 +94,15 @@ path_in(double *work, size_t n)
 
 /* Fill in row k of M and q, and the bounds of the step. An entry of x on a bound begins as held. */
 static void
-set_entry_row(const path *self, const p2pi_linear_game *game, size_t k)
+set_entry_row(const path *self, const p2pi_linear_game *vi, size_t k)
 {
     const p2pi_limits limits =
-        game->constrained != NULL ? p2pi_limits_of(game->constrained, k) : (p2pi_limits){ -INFINITY, INFINITY, 0 };
+        vi->constrained != NULL ? p2pi_limits_of(vi->constrained, k) : (p2pi_limits){ -INFINITY, INFINITY, 0 };
 
-    memcpy(self->m + k * self->n, game->jacobian + k * game->dim, game->dim * sizeof *self->m);
-    self->q[k] = game->g[k];
-    self->lower[k] = limits.lower - game->x[k];
-    self->upper[k] = limits.upper - game->x[k];
+    memcpy(self->m + k * self->n, vi->jacobian + k * vi->dim, vi->dim * sizeof *self->m);
+    self->q[k] = vi->g[k];
+    self->lower[k] = limits.lower - vi->x[k];
+    self->upper[k] = limits.upper - vi->x[k];
     self->z[k] = fmin(fmax(0, self->lower[k]), self->upper[k]);
     if (self->lower[k] >= 0)
         self->side[k] = AT_LOWER;
@@ -116,21 +116,21 @@ set_entry_row(const path *self, const p2pi_linear_game *game, size_t k)
  * redundant, and is dropped so that a vertex has a free entry too.
  */
 static void
-set_simplex_row(const path *self, const p2pi_linear_game *game, p2pi_simplex simplex, size_t i)
+set_simplex_row(const path *self, const p2pi_linear_game *vi, p2pi_simplex simplex, size_t i)
 {
     const size_t count = simplex.end - simplex.from;
-    const double slope = max_norm(count * game->dim, game->jacobian + simplex.from * game->dim);
-    const double unit = slope > 0 ? slope : max_norm(count, game->g + simplex.from) / simplex.total;
-    const double rounding = p2pi_limits_rounding(game->constrained) * simplex.total;
+    const double slope = max_norm(count * vi->dim, vi->jacobian + simplex.from * vi->dim);
+    const double unit = slope > 0 ? slope : max_norm(count, vi->g + simplex.from) / simplex.total;
+    const double rounding = p2pi_limits_rounding(vi->constrained) * simplex.total;
     double deficit = simplex.total, forces = 0, free_entries = 0;
 
     for (size_t k = simplex.from; k < simplex.end; k++) {
-        if (game->x[k] + self->upper[k] >= simplex.total - rounding) {
+        if (vi->x[k] + self->upper[k] >= simplex.total - rounding) {
             self->upper[k] = INFINITY;
             self->side[k] = self->side[k] == AT_LOWER ? AT_LOWER : FREE;
         }
-        deficit -= game->x[k];
-        forces += self->side[k] == FREE ? game->g[k] : 0;
+        deficit -= vi->x[k];
+        forces += self->side[k] == FREE ? vi->g[k] : 0;
         free_entries += self->side[k] == FREE;
     }
     for (size_t k = simplex.from; k < simplex.end; k++) {
@@ -161,14 +161,14 @@ scale_row(const path *self, size_t k)
  * them change their signs at the same point.
  */
 static void
-begin_path(const path *self, const p2pi_linear_game *game)
+begin_path(const path *self, const p2pi_linear_game *vi)
 {
     p2pi_simplex simplex;
 
-    for (size_t k = 0; k < game->dim; k++)
-        set_entry_row(self, game, k);
-    for (size_t i = game->dim, part = 0; i < self->n && p2pi_next_simplex(game->constrained, &part, &simplex); i++)
-        set_simplex_row(self, game, simplex, i);
+    for (size_t k = 0; k < vi->dim; k++)
+        set_entry_row(self, vi, k);
+    for (size_t i = vi->dim, part = 0; i < self->n && p2pi_next_simplex(vi->constrained, &part, &simplex); i++)
+        set_simplex_row(self, vi, simplex, i);
     for (size_t k = 0; k < self->n; k++) {
         scale_row(self, k);
         self->force[k] = -self->side[k] * fabs(self->q[k]) * (1 + (double)k / (double)self->n);
@@ -302,11 +302,11 @@ follow_line(const path *self)
 }
 
 const double *
-p2pi_game_step(const p2pi_linear_game *game, double *work)
+p2pi_vi_step(const p2pi_linear_game *vi, double *work)
 {
-    const path self = path_in(work, count_unknowns(game->dim, game->constrained));
+    const path self = path_in(work, count_unknowns(vi->dim, vi->constrained));
 
-    begin_path(&self, game);
+    begin_path(&self, vi);
     for (int pivots = 0; pivots <= P2PI_PIVOTS_MAX; pivots++) {
         solve_on_active_set(&self);
         if (!follow_line(&self))

@@ -1,9 +1,9 @@
 /*
  * The saved state of continuous mode (a *service*). The swarm goes through start-up once, at its *founding*. Each
  * node saves the agreed values, the pooled columns and the latest converged model, from which it can begin a new
- * incarnation (*session*) on its own. See service.h.
+ * incarnation (*session*) on its own. See continuous_mode.h.
  */
-#include "core/node/protocol/continuous/service.h"
+#include "core/node/protocol/continuous/continuous_mode.h"
 
 #include "core/base/assertion.h"
 #include "core/wire/short_hash.h"
@@ -45,12 +45,12 @@ name_of(const p2pi_machine *self)
 
 /*
  * Returns a digest of the membership, which changes with every removal, even one made while this node was down. The
- * saved model is used only while the digest is unchanged (p2pi_service_model).
+ * saved model is used only while the digest is unchanged (p2pi_continuous_model).
  */
 static uint64_t
 members_of(const p2pi_machine *self)
 {
-    const uint64_t removals = self->cards != NULL ? p2pi_card_exchange_removals(self->cards) : 0;
+    const uint64_t removals = self->records != NULL ? p2pi_peer_record_exchange_removals(self->records) : 0;
     p2pi_short_hash hash;
 
     p2pi_short_hash_begin(&hash);
@@ -64,18 +64,18 @@ members_of(const p2pi_machine *self)
 static p2p_status
 read_state(p2pi_machine *self)
 {
-    p2pi_service_state state;
+    p2pi_continuous_state state;
 
-    P2P_TRY(p2pi_state_file_read(&state, self->service.path, self->node.arena));
+    P2P_TRY(p2pi_state_file_read(&state, self->continuous.path, self->node.arena));
     if (state.name != name_of(self))
         return p2p_fail(P2P_EREFUSED, "%s: belongs to a continuous swarm with a different name or different settings",
-                        self->service.path);
+                        self->continuous.path);
     P2P_TRY(p2pi_provider_restore(self->provider, state.columns));
-    self->service.state = state;
+    self->continuous.state = state;
     self->node.has_saved_startup = true;
     /* Convert the wall-clock time of the saved model (0: none has converged) to an offset from this start. */
     if (state.time != 0)
-        self->service.published_after = fmin((double)state.time - (double)time(NULL), 0);
+        self->continuous.published_after = fmin((double)state.time - (double)time(NULL), 0);
     return P2P_OK;
 }
 
@@ -89,7 +89,7 @@ copy_model(p2pi_machine *self, p2p_vec *out, p2p_view x)
 }
 
 p2p_status
-p2pi_service_open(p2pi_machine *self, const p2p_node_config *config)
+p2pi_continuous_open(p2pi_machine *self, const p2p_node_config *config)
 {
     const char *folder = config->state_folder != NULL ? config->state_folder : config->checkpoint;
     p2pi_node_state *node = &self->node;
@@ -99,36 +99,36 @@ p2pi_service_open(p2pi_machine *self, const p2p_node_config *config)
 
     /* The loop overwrites its x_0, which a later session needs if the saved model is discarded. */
     if (expects_state && p2pi_has_app_loop(self))
-        P2P_TRY(copy_model(self, &self->service.start, p2p_view_of(self->setup.start)));
-    self->service.published_after = NAN;
-    self->service.allows_minority = config->allow_missing != 0;
-    if (!node->values->is_service || folder == NULL)
+        P2P_TRY(copy_model(self, &self->continuous.start, p2p_view_of(self->setup.start)));
+    self->continuous.published_after = NAN;
+    self->continuous.allows_minority = config->allow_missing != 0;
+    if (!node->values->is_continuous || folder == NULL)
         return P2P_OK;
     const size_t size = strlen(folder) + sizeof "/node-4294967295.state";
 
     if (access(folder, F_OK) != 0)
         return p2p_fail(P2P_EIO, "state folder %s does not exist: create it first", folder);
-    self->service.path = p2pi_arena_take(node->arena, size);
+    self->continuous.path = p2pi_arena_take(node->arena, size);
     P2P_TRY(p2pi_arena_status(node->arena));
-    snprintf(self->service.path, size, "%s/node-%u.state", folder, node->rank);
+    snprintf(self->continuous.path, size, "%s/node-%u.state", folder, node->rank);
     node->saves_startup = expects_state;
-    if (access(self->service.path, F_OK) != 0)
+    if (access(self->continuous.path, F_OK) != 0)
         return P2P_OK;
     st = read_state(self);
     if (st == P2P_OK || st == P2P_ENOMEM || st == P2P_EIO)
         return st;
-    self->service.why_unused = p2pi_arena_text(node->arena, p2p_last_error());
+    self->continuous.why_unused = p2pi_arena_text(node->arena, p2p_last_error());
     return p2pi_arena_status(node->arena);
 }
 
 void
-p2pi_service_report(const p2pi_machine *self)
+p2pi_continuous_report(const p2pi_machine *self)
 {
-    if (self->service.why_unused != NULL)
+    if (self->continuous.why_unused != NULL)
         p2pi_node_log(
             &self->node, P2P_LOG_WARNING,
             "%s; the node will fetch the problem from a neighbour, or set up the swarm again with all members",
-            self->service.why_unused);
+            self->continuous.why_unused);
     if (self->node.saves_startup && self->node.values->min_nodes > 0)
         p2pi_node_log(&self->node, P2P_LOG_WARNING,
                       "min-nodes has no effect in continuous mode: the first start requires all members, and a "
@@ -142,27 +142,28 @@ p2pi_service_report(const p2pi_machine *self)
 static void
 save(p2pi_machine *self)
 {
-    self->service.state.columns = p2pi_provider_columns(self->provider);
-    if (self->service.path == NULL || p2pi_state_file_write(&self->service.state, self->service.path) == P2P_OK)
-        self->service.failures = 0;
-    else if (p2pi_worth_a_line(++self->service.failures))
+    self->continuous.state.columns = p2pi_provider_columns(self->provider);
+    if (self->continuous.path == NULL ||
+        p2pi_state_file_write(&self->continuous.state, self->continuous.path) == P2P_OK)
+        self->continuous.failures = 0;
+    else if (p2pi_worth_a_line(++self->continuous.failures))
         p2pi_node_log(&self->node, P2P_LOG_WARNING, "the state of the node could not be saved: %s", p2p_last_error());
 }
 
 /* ---- start-up */
 
 p2p_status
-p2pi_service_found(p2pi_machine *self)
+p2pi_continuous_found(p2pi_machine *self)
 {
     p2pi_node_state *node = &self->node;
-    p2pi_service_state *state = &self->service.state;
+    p2pi_continuous_state *state = &self->continuous.state;
 
     if (!self->plan.keeps_state)
-        p2pi_service_forget(self);
+        p2pi_continuous_forget(self);
     /* A model of the right dimension shows that the state already exists. */
     if (!self->plan.keeps_state || state->model.dim == node->dim)
         return P2P_OK;
-    *state = (p2pi_service_state){ .name = name_of(self), .members = members_of(self) };
+    *state = (p2pi_continuous_state){ .name = name_of(self), .members = members_of(self) };
     memcpy(state->agreed, p2pi_start_values_results(self->start_values)->agreed, sizeof state->agreed);
     P2P_TRY(copy_model(self, &state->model, p2pi_engine_iterate(self->engine)));
     node->has_saved_startup = true;
@@ -171,36 +172,36 @@ p2pi_service_found(p2pi_machine *self)
 }
 
 void
-p2pi_service_forget(p2pi_machine *self)
+p2pi_continuous_forget(p2pi_machine *self)
 {
-    if (self->node.has_saved_startup && self->service.path != NULL)
-        unlink(self->service.path);
+    if (self->node.has_saved_startup && self->continuous.path != NULL)
+        unlink(self->continuous.path);
     self->node.has_saved_startup = false;
 }
 
 /*
  * Make the next session start from x_0, because the saved model may have caused the failure. The digest 0 matches no
- * membership, so p2pi_service_model ignores the saved model from now on. For a user-defined problem, a restart that
- * was not caused by a stall also resets the hop counters, which re-arms p2pi_service_detect_stall.
+ * membership, so p2pi_continuous_model ignores the saved model from now on. For a user-defined problem, a restart that
+ * was not caused by a stall also resets the hop counters, which re-arms p2pi_continuous_detect_stall.
  */
 void
-p2pi_service_doubt_model(p2pi_machine *self)
+p2pi_continuous_doubt_model(p2pi_machine *self)
 {
-    const bool follows_stall = self->service.stuck_after == self->service.unsolved_hops;
+    const bool follows_stall = self->continuous.stuck_after == self->continuous.unsolved_hops;
 
     if ((self->plan.facts & P2PI_RUN_USER_DEFINED) && !follows_stall)
-        self->service.unsolved_hops = self->service.stuck_after = 0;
-    self->service.state.members = 0;
+        self->continuous.unsolved_hops = self->continuous.stuck_after = 0;
+    self->continuous.state.members = 0;
     save(self);
 }
 
 p2pi_welcome
-p2pi_service_welcome(const p2pi_machine *self)
+p2pi_continuous_welcome(const p2pi_machine *self)
 {
     p2pi_welcome welcome = { .phases = P2PI_AGREE_PHASES };
 
     P2PI_ASSERT(self->node.has_saved_startup);
-    memcpy(welcome.agreed, self->service.state.agreed, sizeof welcome.agreed);
+    memcpy(welcome.agreed, self->continuous.state.agreed, sizeof welcome.agreed);
     return welcome;
 }
 
@@ -211,9 +212,9 @@ p2pi_service_welcome(const p2pi_machine *self)
  * The entries from P2PI_AGREED_DIGEST onwards describe only x_0, and are not compared.
  */
 bool
-p2pi_service_is_foreign(const p2pi_machine *self, const p2pi_welcome *welcome)
+p2pi_continuous_is_foreign(const p2pi_machine *self, const p2pi_welcome *welcome)
 {
-    const p2pi_numbers *own = &self->service.state.agreed[0], *other = &welcome->agreed[0];
+    const p2pi_numbers *own = &self->continuous.state.agreed[0], *other = &welcome->agreed[0];
 
     /*
      * Both nodes must have completed start-up. agreed[0] then identifies the founding: it holds the problem's
@@ -233,17 +234,17 @@ p2pi_service_is_foreign(const p2pi_machine *self, const p2pi_welcome *welcome)
  * for other nodes.
  */
 p2p_view
-p2pi_service_model(const p2pi_machine *self)
+p2pi_continuous_model(const p2pi_machine *self)
 {
-    const p2pi_service_state *state = &self->service.state;
+    const p2pi_continuous_state *state = &self->continuous.state;
 
     if (state->model.dim != self->node.dim)
         return (p2p_view){ 0 };
-    return p2p_view_of(state->members == members_of(self) ? state->model : self->service.start);
+    return p2p_view_of(state->members == members_of(self) ? state->model : self->continuous.start);
 }
 
 bool
-p2pi_service_has_one_member(const p2pi_machine *self)
+p2pi_continuous_has_one_member(const p2pi_machine *self)
 {
     return self->node.has_saved_startup && p2pi_seats_members(self->node.swarm) == 1;
 }
@@ -257,7 +258,7 @@ p2pi_service_has_one_member(const p2pi_machine *self)
 static void
 log_if_changed(p2pi_machine *self, const p2p_verdict *verdict, bool is_outvoted)
 {
-    p2p_verdict *last = &self->service.verdict;
+    p2p_verdict *last = &self->continuous.verdict;
 
     if (verdict->outcome == last->outcome && verdict->missing_count == last->missing_count &&
         memcmp(verdict->members, last->members, sizeof last->members) == 0)
@@ -275,20 +276,20 @@ log_if_changed(p2pi_machine *self, const p2p_verdict *verdict, bool is_outvoted)
  * sites. Returns true if so.
  */
 bool
-p2pi_service_publish(p2pi_machine *self, p2p_view x, const p2p_verdict *verdict)
+p2pi_continuous_publish(p2pi_machine *self, p2p_view x, const p2p_verdict *verdict)
 {
-    const bool is_outvoted = 2 * verdict->missing_count >= verdict->sites && !self->service.allows_minority;
+    const bool is_outvoted = 2 * verdict->missing_count >= verdict->sites && !self->continuous.allows_minority;
 
     log_if_changed(self, verdict, is_outvoted);
     if (verdict->outcome != P2P_NOT_CONVERGED)
-        self->service.unsolved_hops = self->service.stuck_after = 0;
+        self->continuous.unsolved_hops = self->continuous.stuck_after = 0;
     if (verdict->outcome == P2P_NOT_CONVERGED || is_outvoted)
         return false;
-    self->service.published_after = self->node.now - self->clock.started;
+    self->continuous.published_after = self->node.now - self->clock.started;
     if (self->node.has_saved_startup) {
-        p2p_vec_convert(self->service.state.model, x);
-        self->service.state.time = (uint64_t)time(NULL);
-        self->service.state.members = members_of(self);
+        p2p_vec_convert(self->continuous.state.model, x);
+        self->continuous.state.time = (uint64_t)time(NULL);
+        self->continuous.state.members = members_of(self);
         save(self);
     }
     return true;
@@ -301,26 +302,26 @@ p2pi_service_publish(p2pi_machine *self, p2p_view x, const p2p_verdict *verdict)
  * divergence triggers a restart. Test: a_tolerance_out_of_reach_causes_few_restarts.
  */
 bool
-p2pi_service_detect_stall(p2pi_machine *self)
+p2pi_continuous_detect_stall(p2pi_machine *self)
 {
-    const bool follows_divergence = self->service.state.members == 0 && self->service.stuck_after == 0;
+    const bool follows_divergence = self->continuous.state.members == 0 && self->continuous.stuck_after == 0;
     const bool may_drift = (self->plan.facts & P2PI_RUN_USER_DEFINED) && !follows_divergence;
 
-    self->service.unsolved_hops++;
+    self->continuous.unsolved_hops++;
     /* An inexact method is expected to stall. Only the root of the tree, which has no parent, decides. */
     if (may_drift || !self->plan.is_exact || self->node.tree.parent != P2PI_NOBODY)
         return false;
-    if (self->service.unsolved_hops < STALL_HOPS + 2 * self->service.stuck_after ||
+    if (self->continuous.unsolved_hops < STALL_HOPS + 2 * self->continuous.stuck_after ||
         !p2pi_checker_verdict(self->periodic_checks).found.stall)
         return false;
-    self->service.stuck_after = self->service.unsolved_hops;
+    self->continuous.stuck_after = self->continuous.unsolved_hops;
     return true;
 }
 
 double
-p2pi_service_model_age(const p2pi_machine *self)
+p2pi_continuous_model_age(const p2pi_machine *self)
 {
-    return self->node.now - self->clock.started - self->service.published_after;
+    return self->node.now - self->clock.started - self->continuous.published_after;
 }
 
 /*

@@ -1,6 +1,6 @@
 /* The in-memory form of a swarm configuration: its settings, its nodes and its layout. */
-#ifndef P2PI_DESCRIPTION_H
-#define P2PI_DESCRIPTION_H
+#ifndef P2PI_CONFIGURATION_H
+#define P2PI_CONFIGURATION_H
 
 #include <p2popt/swarm.h>
 #include <p2popt/unstable/spec_traits.h>
@@ -21,9 +21,9 @@ typedef struct {
 #include "core/swarm/keys.def"
 #undef P2PI_KEY
     double straggler_seconds;  /* INFINITY: never; NaN: auto */
-    bool is_service;           /* continuous mode (rounds: unlimited) */
+    bool is_continuous;        /* continuous mode (rounds: unlimited) */
     bool compresses_by_itself; /* the options of the method already select this compressor */
-} p2pi_description;
+} p2pi_configuration;
 
 /** The values of the `security` setting. */
 enum { P2PI_SECURITY_CURVE, P2PI_SECURITY_NONE, P2PI_SECURITY_INSECURE };
@@ -46,7 +46,7 @@ enum {
 };
 
 struct p2p_swarm {
-    p2pi_description values;
+    p2pi_configuration values;
     char text[P2PI_KEYS_MAX][P2P_TEXT_MAX]; /* each setting as p2p_swarm_get returns it; specs are kept verbatim */
     unsigned line[P2PI_KEYS_MAX];           /* line of each setting in the file; 0: none */
     unsigned char given[P2PI_KEYS_MAX];     /* 0: the setting has its default, which may depend on others */
@@ -54,10 +54,10 @@ struct p2p_swarm {
     char *columns;                          /* the text of the `columns` setting; NULL: none */
     p2pi_member *members;
     size_t count, capacity;
-    struct p2pi_seat *cards; /* by seat (seats.h); NULL: the founders are the only members */
-    char *cards_file;        /* where signed peer records are saved; NULL: none */
-    bool is_launched;        /* a launcher has started the nodes, so they connect without a proxy */
-    p2pi_layout *layout;     /* once built, the configuration is fixed */
+    struct p2pi_seat *records; /* by seat (seats.h); NULL: the founders are the only members */
+    char *peer_records_file;   /* where signed peer records are saved; NULL: none */
+    bool is_launched;          /* a launcher has started the nodes, so they connect without a proxy */
+    p2pi_layout *layout;       /* once built, the configuration is fixed */
 };
 
 /** Return P2P_EPARSE for an unknown setting. The message suggests a similar setting, or a name from `further`. */

@@ -31,7 +31,7 @@ static const double WIDE_SNAP_DIGITS = 0.75;
 static void
 note_round(p2pi_checker *self, const p2pi_round_outcome *round)
 {
-    p2pi_vi_restarts_note(self->game, round->x);
+    p2pi_vi_restarts_note(self->vi, round->x);
 }
 
 /* Contribute the last iterate or the cycle's average, whichever has the smaller residual. */
@@ -39,7 +39,7 @@ static void
 copy_iterate(p2pi_checker *self, const p2pi_round_outcome *round)
 {
     p2p_vec_copy(self->sum, round->x);
-    p2pi_vi_restarts_choose(self->game, self->sum);
+    p2pi_vi_restarts_choose(self->vi, self->sum);
 }
 
 /* Make the mean feasible. A prox step of size FLT_MIN projects it without letting a regulariser act. */
@@ -61,10 +61,9 @@ adjust_point_of_verdict(p2pi_checker *self)
     const double share = pow(p2p_dtype_epsilon(self->point.type), WIDE_SNAP_DIGITS);
 
     if (fmod(self->s->history.since, 2) == 1)
-        self->game->move =
-            fmax(self->game->move, share * p2pi_vi_restarts_size(self->game, p2p_view_of(self->point)));
+        self->vi->move = fmax(self->vi->move, share * p2pi_vi_restarts_size(self->vi, p2p_view_of(self->point)));
     return p2pi_set_is_preconditionable(self->problem)
-               ? p2pi_vi_restarts_snap(self->game, p2p_view_of(self->start), self->sum)
+               ? p2pi_vi_restarts_snap(self->vi, p2p_view_of(self->start), self->sum)
                : p2pi_check_try_zeros(self);
 }
 
@@ -92,7 +91,7 @@ choose_point(p2pi_checker *self)
 static void
 begin_sizes(p2pi_checker *self, p2p_random draw)
 {
-    p2pi_row_norm_probes *probes = &self->game->probes;
+    p2pi_row_norm_probes *probes = &self->vi->probes;
     const double goal = fmin(self->node->values->tolerance, p2pi_residual_goal(self->problem));
     const double rounding = SPAN_ROUNDINGS * self->s->attempts.resolution;
     const p2pi_spans spans = { .problem = self->problem,
@@ -100,14 +99,14 @@ begin_sizes(p2pi_checker *self, p2p_random draw)
                                .start = self->start.data,
                                .sorted = probes->y,
                                .least = fmax(p2pi_least_span(goal), rounding / goal) };
-    const bool is_at_noise = self->s->found.stall && self->game->s->has_stopped;
+    const bool is_at_noise = self->s->found.stall && self->vi->s->has_stopped;
 
     if (self->start.dim > 0 && self->start.type == P2P_F64 && !is_at_noise)
         p2pi_spans_of_entries(&spans, probes->reach);
     else
         for (size_t k = 0; k < self->point.dim; k++)
             probes->reach[k] = fabs(p2p_vec_get(p2p_view_of(self->point), k));
-    p2pi_vi_restarts_reach_zeros(self->game, p2p_view_of(self->point), p2p_view_of(self->start), goal);
+    p2pi_vi_restarts_reach_zeros(self->vi, p2p_view_of(self->point), p2p_view_of(self->start), goal);
     p2pi_row_norm_probes_begin_sizes(probes, draw);
 }
 
@@ -121,10 +120,10 @@ begin_probes(p2pi_checker *self)
     const p2p_random draw = p2p_random_open(self->s->check.point_digest, self->node->rank, 0, P2P_STREAM_METHOD);
 
     if (self->s->measures)
-        p2pi_vi_restarts_probe(self->game, p2p_view_of(self->point), draw);
+        p2pi_vi_restarts_probe(self->vi, p2p_view_of(self->point), draw);
     else
         begin_sizes(self, draw);
-    self->sums.game = &self->game->probes;
+    self->sums.vi = &self->vi->probes;
 }
 
 static p2p_status
@@ -134,7 +133,7 @@ evaluate(p2pi_checker *self, bool has_copy)
     /* NULL disables the curvature probes, which apply only to minimisation. */
     p2pi_check_sums_begin(&self->sums, NULL);
     p2pi_attempt_begin_terms(self);
-    if (!self->s->attempts.owns_point && p2pi_check_probes_game(self, self->s->measures))
+    if (!self->s->attempts.owns_point && p2pi_check_probes_vi(self, self->s->measures))
         begin_probes(self);
     return P2P_OK;
 }
@@ -157,8 +156,8 @@ delay(const p2pi_checker *self, uint64_t bits)
 static bool
 is_hopeless(const p2pi_checker *self)
 {
-    const double size = p2pi_vi_restarts_size(self->game, p2p_view_of(self->point));
-    const bool is_moving = self->game->move > sqrt(p2p_dtype_epsilon(self->point.type)) * size;
+    const double size = p2pi_vi_restarts_size(self->vi, p2p_view_of(self->point));
+    const bool is_moving = self->vi->move > sqrt(p2p_dtype_epsilon(self->point.type)) * size;
     const bool has_plateaus =
         p2pi_set_is_preconditionable(self->problem) && (self->problem->domain.active || is_moving);
 
@@ -171,7 +170,7 @@ is_hopeless(const p2pi_checker *self)
 static bool
 can_restart(const p2pi_checker *self)
 {
-    const p2pi_row_norm_sums *changes = self->game->probes.sums;
+    const p2pi_row_norm_sums *changes = self->vi->probes.sums;
     const bool has_one_precond = !changes->is_void && changes->cycle == self->precond.head->cycle;
 
     return has_one_precond && self->s->contributors == self->node->tree.size &&
@@ -188,19 +187,19 @@ conclude_cycle(p2pi_checker *self, uint64_t bits, p2pi_judgement *j)
     j->result = (p2pi_check_result){ .bound = NAN };
     if (!can_restart(self))
         return P2P_OK;
-    const bool starts_over = self->game->s->starts_over;
+    const bool starts_over = self->vi->s->starts_over;
 
     /* `sum` holds the weighted sum of the nodes' operator values at `point`, and becomes their mean F(point). */
     p2p_vec_scale(self->sum, 1 / self->s->evidence.weight);
     p2pi_infeasibility_ray_follow(&self->s->ray, self->problem, &self->precond, p2p_view_of(self->point),
                                   p2p_view_of(self->sum));
-    P2P_TRY(p2pi_vi_restarts_renew(self->game, p2p_view_of(self->point), p2p_view_of(self->sum), self->work));
+    P2P_TRY(p2pi_vi_restarts_renew(self->vi, p2p_view_of(self->point), p2p_view_of(self->sum), self->work));
     p2pi_attempt_note_restart(self);
     p2pi_check_publish_precond(self, &self->precond);
     /* From here on, `sum` holds the next point to evaluate. */
     p2p_vec_copy(self->sum, p2p_view_of(self->point));
     /* `passes` counts the initial scaling passes that remain to be made at x_0. */
-    self->s->measures = self->game->s->passes > 0;
+    self->s->measures = self->vi->s->passes > 0;
     j->has_next_point = self->s->measures || !(starts_over || (self->flags & P2PI_CHECKS_NO_VERDICT));
     j->delay = starts_over ? 0 : delay(self, bits);
     return j->has_next_point && !self->s->measures ? adjust_point_of_verdict(self) : P2P_OK;
@@ -216,7 +215,7 @@ static void
 end_on_ray(const p2pi_checker *self, const p2pi_assessment *a, p2pi_check_result *result)
 {
     const bool has_missed = result->findings.measure != P2P_MEASURE_NONE && !p2pi_meets_goal(a);
-    const bool may_change = self->repeats || self->node->values->is_service;
+    const bool may_change = self->repeats || self->node->values->is_continuous;
 
     if (has_missed && !may_change && self->s->ray.is_shown)
         result->flags |= P2PI_ENDS_RUN | P2PI_HAS_RAY;
@@ -258,7 +257,7 @@ conclude(p2pi_checker *self, uint64_t bits, p2pi_judgement *j)
     return P2P_OK;
 }
 
-const p2pi_check_kind p2pi_check_of_game = {
+const p2pi_check_kind p2pi_check_of_vi = {
     .note_round = note_round,
     .copy_iterate = copy_iterate,
     .choose_point = choose_point,

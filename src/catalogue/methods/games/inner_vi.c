@@ -1,5 +1,5 @@
 /*
- * The inner problem of methods that exploit similar operators (inner_game.h). One node, normally node 0, solves
+ * The inner problem of methods that exploit similar operators (inner_vi.h). One node, normally node 0, solves
  *
  *     F_0(u) + base + (u - c) / step = 0,   c = (1 - p) x + p w
  *
@@ -7,7 +7,7 @@
  * projection P. Each takes two passes of the round ("halves"): one to the extrapolated point h, and one to the next
  * u.
  */
-#include "catalogue/methods/games/inner_game.h"
+#include "catalogue/methods/games/inner_vi.h"
 
 #include <math.h>
 
@@ -16,7 +16,7 @@
 static p2p_view
 half_point(void *instance, p2p_method_context *m)
 {
-    p2pi_inner_game *self = instance;
+    p2pi_inner_vi *self = instance;
     const size_t i = m->pass - self->before;
 
     if (i == 0)
@@ -28,7 +28,7 @@ half_point(void *instance, p2p_method_context *m)
 static p2p_status
 half_step(void *instance, p2p_method_context *m)
 {
-    p2pi_inner_game *self = instance;
+    p2pi_inner_vi *self = instance;
     const p2p_view at = half_point(self, m);
     const p2p_vec z = at.data == self->h.data ? self->u : self->h;
 
@@ -46,7 +46,7 @@ half_step(void *instance, p2p_method_context *m)
 
 /* Returns the callbacks of this pass. The inner steps follow the method's first `before` stages. */
 static const p2p_stage *
-stage(const p2pi_inner_game *self, const p2p_method_context *m)
+stage(const p2pi_inner_vi *self, const p2p_method_context *m)
 {
     static const p2p_stage inner = { .send_point = half_point,
                                      .send = half_step,
@@ -65,7 +65,7 @@ stage(const p2pi_inner_game *self, const p2p_method_context *m)
 static p2p_view
 pass_point(void *instance, p2p_method_context *m)
 {
-    p2pi_inner_game *self = instance;
+    p2pi_inner_vi *self = instance;
 
     if (m->pass == 0)
         self->solver = self->lowest;
@@ -87,7 +87,7 @@ pass_receive(void *self, p2p_method_context *m)
 /* ---- messages */
 
 p2p_status
-p2pi_inner_send(const p2pi_inner_game *self, p2p_method_context *m, p2p_collective *c, p2p_vec x)
+p2pi_inner_send(const p2pi_inner_vi *self, p2p_method_context *m, p2p_collective *c, p2p_vec x)
 {
     return p2p_collective_send(m, c, p2pi_inner_solves(self, m) ? p2p_view_of(x) : P2P_NO_VECTOR);
 }
@@ -96,7 +96,7 @@ p2pi_inner_send(const p2pi_inner_game *self, p2p_method_context *m, p2p_collecti
  * Copies the solver's vector to z, or sets `unsolved` if none arrived. The lowest rank heard solves the next round.
  */
 p2p_status
-p2pi_inner_receive(p2pi_inner_game *self, p2p_method_context *m, p2p_collective *c, p2p_vec z)
+p2pi_inner_receive(p2pi_inner_vi *self, p2p_method_context *m, p2p_collective *c, p2p_vec z)
 {
     p2p_heard h;
 
@@ -115,7 +115,7 @@ p2pi_inner_receive(p2pi_inner_game *self, p2p_method_context *m, p2p_collective 
 
 /* The difference between the operators limits the outer step size. */
 static p2p_status
-choose_step(p2pi_inner_game *self, p2p_method_context *m)
+choose_step(p2pi_inner_vi *self, p2p_method_context *m)
 {
     p2pi_if_auto(&self->delta, m->setting->smoothness);
     if (p2p_is_auto(m->step) && !(self->delta > 0))
@@ -130,7 +130,7 @@ choose_step(p2pi_inner_game *self, p2p_method_context *m)
  * is proportional to its condition number 1 + L step.
  */
 static p2p_status
-choose_inner_steps(p2pi_inner_game *self, p2p_method_context *m)
+choose_inner_steps(p2pi_inner_vi *self, p2p_method_context *m)
 {
     const double steps_min = 5, steps_max = 1e6;
     const double L = m->setting->smoothness, limit = 1 / (L + 1 / m->step);
@@ -154,7 +154,7 @@ choose_inner_steps(p2pi_inner_game *self, p2p_method_context *m)
 /* ---- start */
 
 p2p_status
-p2pi_inner_start(p2pi_inner_game *self, p2p_method_context *m, const p2p_stage *stages, size_t before, size_t after)
+p2pi_inner_start(p2pi_inner_vi *self, p2p_method_context *m, const p2p_stage *stages, size_t before, size_t after)
 {
     p2p_vec *const scratch[] = { &self->base, &self->u, &self->c, &self->h };
 
