@@ -29,6 +29,16 @@ nodes: 2'
 check "another YAML file" stays a.yaml 'rows: 4'
 check "settings in C" becomes a.c 'p2p_swarm_set(s, "layer", "b=sign"); c.settings = "topology=torus:rows=2 rows=1,2";' \
     'p2p_swarm_set(s, "layer-compressors", "b=sign"); c.settings = "topology=torus:rows=2 site-rows=1,2";'
+check "names in C" becomes a.c '#include <p2popt/local.h>
+p2p_problem_local(&p, &(p2p_local_vt){ 0 }); my_p2p_copy(); p2p_problem_new(&q);' '#include <p2popt/coupled.h>
+p2p_problem_new_coupled(&p, &(p2p_coupled_definition){ 0 }); my_p2p_copy(); p2p_problem_new_builtin(&q);'
+check "a member in C is listed" lists a.c 'config.game = 1;' 'write kind, with P2P_VARIATIONAL_INEQUALITY for 1'
+check "and so is a missing header" lists a.c 'p2p_averager *a;' 'a.c:1: include <p2popt/unstable/averager.h>'
+new_names_exist() {
+    sed -n 's/^    "[A-Za-z0-9_]*": "\([pP]2[pP]_[A-Za-z0-9_]*\)",$/\1/p' "$SRCDIR/tools/upgrade-0.10" >new &&
+        said new p2p_peer && grep -rhowFf new "$SRCDIR/include" >declared && ! grep -vxFf declared new
+}
+check "the headers declare each new name" new_names_exist
 check "settings in Python" becomes a.py 'p2popt.Swarm(4, seats=8), other(seats=8), p2popt.torch.Optimizer(o, every=4)' \
     'p2popt.Swarm(4, max_nodes=8), other(seats=8), p2popt.torch.Optimizer(o, every=4)'
 check "names in Python" becomes a.py 'from p2popt import Averager, solve
