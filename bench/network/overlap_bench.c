@@ -1,6 +1,6 @@
 /*
- * Seconds that p2p_node_submit_layer and the swarm key `chunk-size` save on a slow link. Two nodes train over TCP, through a relay
- * that limits the bandwidth. The program sleeps for each layer, as it would wait for an accelerator.
+ * Seconds that p2p_node_submit_layer and the swarm key `chunk-size` save on a slow link. Two nodes train over TCP,
+ * through a relay that limits the bandwidth. The program sleeps for each layer, as it would wait for an accelerator.
  */
 #include "../harness/bench.h"
 #include "../tests/fault/relay.h"

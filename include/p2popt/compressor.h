@@ -57,8 +57,8 @@ typedef struct {
 
 /**
  * The traits and error bounds of a compressor for a given shape. Constants that do not apply are NaN. For a
- * P2P_COMPRESSOR_STATEFUL wrapper, they describe the inner compressor, so they bound the error of one message but guarantee
- * nothing about a sequence.
+ * P2P_COMPRESSOR_STATEFUL wrapper, they describe the inner compressor, so they bound the error of one message but
+ * guarantee nothing about a sequence.
  */
 typedef struct {
     size_t size;         /* the library's size of this struct */
@@ -163,7 +163,8 @@ typedef struct {
     /**
      * Validate the options and set *bound to the maximum message length in bytes. On entry, `constants` has no traits
      * and all its numbers are NaN. Set `omega` if the compressor is unbiased and `delta` if it is contractive, and
-     * the library adds the corresponding traits. You may also set P2P_COMPRESSOR_RANDOM, P2P_COMPRESSOR_CORRELATED and P2P_COMPRESSOR_LOSSLESS.
+     * the library adds the corresponding traits. You may also set P2P_COMPRESSOR_RANDOM, P2P_COMPRESSOR_CORRELATED
+     * and P2P_COMPRESSOR_LOSSLESS.
      */
     p2p_status (*open)(const void *param, const p2p_vector_shape *shape, size_t *bound,
                        p2p_compressor_constants *constants);

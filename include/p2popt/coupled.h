@@ -29,9 +29,9 @@ typedef struct {
 /**
  * One node's part of a coupled problem. Zero the struct, then set the members that you need.
  *
- * The first `budgets` entries of x are the node's use of each budget. They are followed by `shared_count` entries that all
- * neighbours can see, and the remaining entries are private. `budgets`, `equalities` and `width` must be the same at
- * all nodes.
+ * The first `budgets` entries of x are the node's use of each budget. They are followed by `shared_count` entries
+ * that all neighbours can see, and the remaining entries are private. `budgets`, `equalities` and `width` must be the
+ * same at all nodes.
  */
 typedef struct {
     size_t size;                 /* sizeof(p2p_coupled_definition) */
@@ -72,9 +72,9 @@ typedef struct {
  * Create one node's part of a coupled problem. Pass the result to p2p_node_new or p2p_swarm_run.
  *
  * By default, the node uses the method admm with a tolerance of 1e-6 on the relative residuals, which do not bound
- * the error. Events, reports, p2p_node_copy_iterate and p2p_node_solution return the node's local x as `dim` doubles, and
- * reports also contain the prices (Lagrange multipliers) of the budgets. An infeasible budget makes all nodes fail
- * with P2P_EDIVERGED.
+ * the error. Events, reports, p2p_node_copy_iterate and p2p_node_solution return the node's local x as `dim` doubles,
+ * and reports also contain the prices (Lagrange multipliers) of the budgets. An infeasible budget makes all nodes
+ * fail with P2P_EDIVERGED.
  *
  * The problem cannot be evaluated through oracle.h, and p2p_problem_dim returns its message length, budgets + width.
  *

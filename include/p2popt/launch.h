@@ -17,7 +17,10 @@ extern "C" {
  */
 typedef p2p_status p2p_prepare_fn(void *user, p2p_swarm *swarm, size_t nodes);
 
-/** The inputs and outputs of p2p_swarm_bootstrap and p2p_swarm_bootstrap_allgather. Zero it, then set `size` and any inputs. */
+/**
+ * The inputs and outputs of p2p_swarm_bootstrap and p2p_swarm_bootstrap_allgather. Zero it, then set `size` and any
+ * inputs.
+ */
 typedef struct {
     size_t size;             /* sizeof(p2p_launch) */
     const char *interface;   /* network interface to listen on, such as "ib0"; NULL: see p2popt-deploy(7) */
@@ -41,8 +44,8 @@ typedef struct {
  * ignoring any proxy in the environment.
  *
  * @param swarm a configuration without nodes. After an error, it may contain some of them.
- * @return as for p2p_swarm_bootstrap_allgather; P2P_EINVAL if no launcher is found; P2P_ENOTSUP under torchrun or if libpmix is
- *     missing; P2P_ETIMEDOUT if some ranks do not arrive in time.
+ * @return as for p2p_swarm_bootstrap_allgather; P2P_EINVAL if no launcher is found; P2P_ENOTSUP under torchrun or if
+ *     libpmix is missing; P2P_ETIMEDOUT if some ranks do not arrive in time.
  */
 P2P_API p2p_status p2p_swarm_bootstrap(p2p_swarm *swarm, p2p_launch *launch);
 

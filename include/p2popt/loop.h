@@ -11,10 +11,11 @@ extern "C" {
 #endif
 
 /*
- * An application may keep its own optimiser, such as Adam or SGD with momentum. Simply averaging Adam's updates converges to a point where the updates cancel, rather than the gradients, and on
- * heterogeneous (non-IID) data this can be far from the optimum. The application therefore adds a correction, the
- * node's dual vector, to each gradient before passing it to the optimiser. The dual vectors of all nodes sum to zero.
- * p2popt-neural-networks(7) shows the training loop.
+ * An application may keep its own optimiser, such as Adam or SGD with momentum. Simply averaging Adam's updates
+ * converges to a point where the updates cancel, rather than the gradients, and on heterogeneous (non-IID) data this
+ * can be far from the optimum. The application therefore adds a correction, the node's dual vector, to each gradient
+ * before passing it to the optimiser. The dual vectors of all nodes sum to zero. p2popt-neural-networks(7) shows the
+ * training loop.
  */
 
 /**
@@ -45,8 +46,8 @@ typedef struct {
     p2p_vec second_moments;
     /**
      * An optional flag that the node sets with each P2P_EVENT_GRADIENT: 1 if this round will read and modify
-     * `second_moments`, and 0 otherwise. An application that stores the moments elsewhere needs to copy them only if it is
-     * 1.
+     * `second_moments`, and 0 otherwise. An application that stores the moments elsewhere needs to copy them only if
+     * it is 1.
      */
     int *uses_second_moments;
 } p2p_optimiser_buffers;
@@ -82,12 +83,19 @@ typedef struct {
     /** The gradient's Lipschitz constant L_i and the strong convexity mu, or 0 if unknown; see p2popt-methods(7). */
     double smoothness, strong_convexity;
     p2p_problem_kind kind; /* in a variational inequality, g is the monotone operator */
-    /** If 1, the data from p2p_node_set_app_state are part of the initial state, so all nodes start with one node's copy. */
+    /**
+     * If 1, the data from p2p_node_set_app_state are part of the initial state, so all nodes start with one node's
+     * copy.
+     */
     int common_app_state;
-    /** The feasible set or regulariser as in p2p_problem_definition, or NULL. The initial point is projected onto the set. */
+    /**
+     * The feasible set or regulariser as in p2p_problem_definition, or NULL. The initial point is projected onto the
+     * set.
+     */
     const char *set;
     /**
-     * Bounds on each entry of x as in p2p_problem_definition, or NULL. They are copied, and also apply to the initial point.
+     * Bounds on each entry of x as in p2p_problem_definition, or NULL. They are copied, and also apply to the initial
+     * point.
      */
     const double *lower, *upper;
     /**

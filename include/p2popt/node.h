@@ -5,13 +5,14 @@
  *     p2p_node_step  does one unit of work without blocking
  *     p2p_node_next  returns whenever the node needs a gradient
  *
- * Callbacks run only inside these functions, p2p_node_submit_layer and p2p_node_wait_mean, or on the background thread.
- * These functions are not reentrant, and return P2P_EINVAL if a callback calls them for its own node. A callback that
- * runs on an application thread may throw a C++ exception, which makes the node fail with P2P_EUSER. pthread_cancel
- * takes effect between two units of work and leaves the node usable.
+ * Callbacks run only inside these functions, p2p_node_submit_layer and p2p_node_wait_mean, or on the background
+ * thread. These functions are not reentrant, and return P2P_EINVAL if a callback calls them for its own node. A
+ * callback that runs on an application thread may throw a C++ exception, which makes the node fail with P2P_EUSER.
+ * pthread_cancel takes effect between two units of work and leaves the node usable.
  *
- * Callbacks and other threads may call p2p_node_set_app_state, p2p_node_get_app_state, p2p_node_mean, p2p_node_update_members and p2p_node_end.
- * A call from another thread blocks until the current unit of work is complete.
+ * Callbacks and other threads may call p2p_node_set_app_state, p2p_node_get_app_state, p2p_node_mean,
+ * p2p_node_update_members and p2p_node_end. A call from another thread blocks until the current unit of work is
+ * complete.
  *
  * Functions that return a status return P2P_EINVAL if a required pointer is NULL.
  */
@@ -151,8 +152,9 @@ typedef struct {
     p2p_view personal;
     double personal_value; /* f_i at `personal`, or NaN */
     /**
-     * The classification accuracy of x on the local samples, from 0 to 1, or NaN without classes or config.report_objective.
-     * After the final check of a minibatch run, this and the validation scores cover all nodes; see p2popt-sgd(7).
+     * The classification accuracy of x on the local samples, from 0 to 1, or NaN without classes or
+     * config.report_objective. After the final check of a minibatch run, this and the validation scores cover all
+     * nodes; see p2popt-sgd(7).
      */
     double accuracy;
     double validation_value, validation_accuracy; /* loss and accuracy on config.validation, or NaN */
@@ -448,9 +450,9 @@ P2P_API p2p_status p2p_node_copy_iterate(p2p_node *self, p2p_vec x, uint32_t *ro
 P2P_API p2p_status p2p_node_set_app_state(p2p_node *self, const void *bytes, size_t length);
 
 /**
- * Retrieve the application data stored by p2p_node_set_app_state. At most `capacity` bytes are copied. Data recovered from a
- * checkpoint or a neighbour are available once the node starts iterating. If the aggregator tolerates f Byzantine
- * nodes, data from neighbours are accepted only if f + 1 of them sent identical copies.
+ * Retrieve the application data stored by p2p_node_set_app_state. At most `capacity` bytes are copied. Data recovered
+ * from a checkpoint or a neighbour are available once the node starts iterating. If the aggregator tolerates f
+ * Byzantine nodes, data from neighbours are accepted only if f + 1 of them sent identical copies.
  *
  * @return the full length of the data in bytes, which may exceed `capacity`, or 0 if there are none.
  */
@@ -497,8 +499,8 @@ P2P_API p2p_status p2p_node_wait_mean(p2p_node *self, double *values, size_t cou
  * A neighbour whose key was removed or changed is treated as failed, and a node with the new key can join. Call this
  * function at every neighbour of the affected node.
  *
- * With dynamic membership (the `max-nodes` setting), the node accepts only peer records (see p2p_peer) that are signed
- * with the admitting key. It forwards them to the others, so a call at one node is enough.
+ * With dynamic membership (the `max-nodes` setting), the node accepts only peer records (see p2p_peer) that are
+ * signed with the admitting key. It forwards them to the others, so a call at one node is enough.
  *
  * @return P2P_OK; P2P_EINVAL if the run has ended, or if `swarm` changes the topology, the endpoints, this node's key
  *     or, with dynamic membership, a founder's key; P2P_EIO if the peer records cannot be saved; P2P_ENOTSUP unless

@@ -20,7 +20,8 @@ enum {
     /** A neural network whose inputs are of order 1. If L is unknown, step=auto guesses a step size. */
     P2P_PROBLEM_NEURAL_NETWORK = 8,
     /**
-     * `gradient` returns a pseudo-gradient: x minus the result of local steps from x. If L is unknown, step=auto is 1.
+     * `gradient` returns a pseudo-gradient: x minus the result of local steps from x. If L is unknown, step=auto is
+     * 1.
      */
     P2P_PROBLEM_PSEUDO_GRADIENT = 16,
     /** f_i is known to be nonconvex, so methods that need positive definite Hessians reject the problem. */
@@ -41,8 +42,8 @@ enum {
  */
 
 /**
- * The callbacks and properties of a user-defined problem, for p2p_problem_new_custom. Zero the struct, then set `size`,
- * `gradient`, at least one layer, and any other members that you need.
+ * The callbacks and properties of a user-defined problem, for p2p_problem_new_custom. Zero the struct, then set
+ * `size`, `gradient`, at least one layer, and any other members that you need.
  *
  * Vectors have as many entries as all layers together, and the node's element type. `idx` lists `count` local sample
  * indices, or is NULL for all samples. Callbacks run only on the node's thread, and return P2P_OK or the result of

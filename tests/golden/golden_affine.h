@@ -11,8 +11,8 @@ typedef struct {
 } golden_affine;
 
 /**
- * Node i's problem of a case's "problem" object. set: as in p2p_problem_definition. The operator is to outlive the problem;
- * golden_affine_clear frees it.
+ * Node i's problem of a case's "problem" object. set: as in p2p_problem_definition. The operator is to outlive the
+ * problem; golden_affine_clear frees it.
  */
 p2p_status golden_affine_problem(p2p_problem **out, golden_affine *operator, const json_t * problem, size_t i,
                                  size_t dim, const char *set);

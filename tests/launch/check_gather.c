@@ -1,4 +1,7 @@
-/* p2p_swarm_bootstrap_allgather with two ranks in one thread. Each rank gets the bytes that the other one has sent before. */
+/*
+ * p2p_swarm_bootstrap_allgather with two ranks in one thread. Each rank gets the bytes that the other one has sent
+ * before.
+ */
 #include "runner.h"
 
 #include <p2popt/internal/all.h>

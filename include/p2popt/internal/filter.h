@@ -2,8 +2,8 @@
  * Filters observe or modify the vectors that a node sends, between the method and the compressor. Typical uses are
  * adding noise for privacy, simulating attacks and recording traffic.
  *
- * Filters do not see P2P_COLLECTIVE_NUMBER values, bases, the initial model, means, kept data, or the state sent to a rejoining
- * node. They cannot be combined with `straggler-timeout`. P2P_FILTER_SELF is required with methods that use
+ * Filters do not see P2P_COLLECTIVE_NUMBER values, bases, the initial model, means, kept data, or the state sent to a
+ * rejoining node. They cannot be combined with `straggler-timeout`. P2P_FILTER_SELF is required with methods that use
  * P2P_COLLECTIVE_SUMMED, and for a `change` callback at the root of a P2P_COLLECTIVE_EACH collective.
  */
 #ifndef P2POPT_FILTER_H

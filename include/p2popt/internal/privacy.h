@@ -2,9 +2,9 @@
  * Protection of a site's private data set: its own file (shard=own), or any file but a bundled sample that a
  * configuration file declares to be shared. See p2popt-security(7).
  *
- * The limits, allow_disclosure and audit_log members of p2p_data_config are controlled by the site's operator, and the
- * swarm configuration cannot override them. `limits` is either "none" or a list of the following options, shown with
- * their defaults:
+ * The limits, allow_disclosure and audit_log members of p2p_data_config are controlled by the site's operator, and
+ * the swarm configuration cannot override them. `limits` is either "none" or a list of the following options, shown
+ * with their defaults:
  *
  *     rows=11                 minimum number of rows at this site
  *     sites=1                 minimum number of sites

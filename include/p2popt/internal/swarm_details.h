@@ -91,8 +91,8 @@ P2P_API const char *p2p_swarm_former_name(const char *key);
 P2P_API size_t p2p_swarm_tolerated(const p2p_swarm *self);
 
 /**
- * If the topology is directed, but the method uses each edge in both directions (P2P_METHOD_SKIPS_STRAGGLERS), return its
- * name, which is a static string without options. Return NULL otherwise, and until the topology is built.
+ * If the topology is directed, but the method uses each edge in both directions (P2P_METHOD_SKIPS_STRAGGLERS), return
+ * its name, which is a static string without options. Return NULL otherwise, and until the topology is built.
  */
 P2P_API const char *p2p_swarm_two_way_topology(const p2p_swarm *self);
 

@@ -120,9 +120,9 @@ P2P_API p2p_status p2p_swarm_join(p2p_swarm **out, const char *ticket, p2p_invit
  * Invite one guest into an existing swarm with dynamic membership. The swarm may be running. The guest calls
  * p2p_swarm_join and takes the lowest vacant rank (seat).
  *
- * The guest's signed peer record is added to `swarm`, which you should then pass to p2p_node_update_members, even after an
- * error. This kind of meeting ignores `journal`, `choose`, `agree` and `confirm`. It takes place at the first
- * available of `relay`, `host`, this site's relay, and its node's port plus 100.
+ * The guest's signed peer record is added to `swarm`, which you should then pass to p2p_node_update_members, even
+ * after an error. This kind of meeting ignores `journal`, `choose`, `agree` and `confirm`. It takes place at the
+ * first available of `relay`, `host`, this site's relay, and its node's port plus 100.
  *
  * @param meeting must contain the identity of node 0, which holds the admitting key.
  * @return as for p2p_swarm_invite; P2P_EREFUSED if the identity does not hold the admitting key; P2P_ENOSPC if no
@@ -133,8 +133,8 @@ P2P_API p2p_status p2p_swarm_invite_into(p2p_swarm *swarm, p2p_invitation_config
 /* ---- dynamic membership. The `max-nodes` setting reserves a fixed number of ranks, or seats, of which the founding
  * nodes occupy the first. Membership changes only through peer records that are signed with the admitting key, which
  * belongs to node 0. You may change the membership of a configuration that is in use, because each node has its own
- * copy of the records, and then pass the change to a node with p2p_node_update_members. If the configuration was read from
- * FILE, the records are also saved in FILE.cards. See p2popt-membership(7).
+ * copy of the records, and then pass the change to a node with p2p_node_update_members. If the configuration was read
+ * from FILE, the records are also saved in FILE.cards. See p2popt-membership(7).
  */
 
 /**

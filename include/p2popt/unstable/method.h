@@ -62,8 +62,8 @@ enum {
 };
 
 /**
- * A step-size (learning-rate) schedule. See the `schedule` option in p2popt-methods-training(7), and the P2P_SCHEDULE_*
- * constants for the formulas. This struct never changes.
+ * A step-size (learning-rate) schedule. See the `schedule` option in p2popt-methods-training(7), and the
+ * P2P_SCHEDULE_* constants for the formulas. This struct never changes.
  */
 typedef struct {
     int64_t kind, warmup, every, total; /* `kind` is a P2P_SCHEDULE_* constant; the others count rounds */
@@ -152,9 +152,9 @@ typedef struct {
     p2p_vec personal;           /* optional personalised model, which `start` sets and the method updates */
     p2p_separability separable; /* set by `start`; the default is P2P_INSEPARABLE */
     /**
-     * With P2P_METHOD_SKIPS_STRAGGLERS, set this before p2p_collective_send to the gain that `receive` will pass to p2p_collective_laplacian. With
-     * `straggler-timeout`, it is sent along with the message, so that both ends of an edge use the same gain even if
-     * they are in different rounds.
+     * With P2P_METHOD_SKIPS_STRAGGLERS, set this before p2p_collective_send to the gain that `receive` will pass to
+     * p2p_collective_laplacian. With `straggler-timeout`, it is sent along with the message, so that both ends of an
+     * edge use the same gain even if they are in different rounds.
      */
     double dual_gain;
     /**
@@ -164,8 +164,8 @@ typedef struct {
      */
     int explores;
     /**
-     * With P2P_COLLECTIVE_RESTARTS, the round of the latest restart, or 0. From then on, the method works in preconditioned
-     * variables, in which the curvature is about 1.
+     * With P2P_COLLECTIVE_RESTARTS, the round of the latest restart, or 0. From then on, the method works in
+     * preconditioned variables, in which the curvature is about 1.
      */
     uint32_t restarted;
     double step_limit; /* the largest safe step size since that restart */
@@ -177,9 +177,9 @@ typedef struct {
  *
  * A method does not evaluate gradients itself, because they may be slow or be delivered layer by layer by the
  * application. Instead, the point callbacks `send_point` and `receive_point` return the point at which a gradient is
- * needed, or P2P_NO_VECTOR. The engine stores that gradient in m->g, so the point must not be m->g itself. Use further
- * stages for further gradients, and p2p_method_set_passes for local steps. A stage in which no node sends costs no
- * communication.
+ * needed, or P2P_NO_VECTOR. The engine stores that gradient in m->g, so the point must not be m->g itself. Use
+ * further stages for further gradients, and p2p_method_set_passes for local steps. A stage in which no node sends
+ * costs no communication.
  *
  * This struct never changes.
  */
@@ -198,8 +198,8 @@ enum {
     P2P_METHOD_PROX = 4,      /* supports the problem's feasible set or regulariser */
     P2P_METHOD_CONSENSUS = 8, /* averages the initial points and uses no gradients */
     /**
-     * The method needs only column-stochastic weights, so it supports directed graphs. If it has dual vectors, it runs
-     * there as push-pull: they accumulate the flows w_ji v_i - w_ij v_j, and all other mixing uses the rows of W
+     * The method needs only column-stochastic weights, so it supports directed graphs. If it has dual vectors, it
+     * runs there as push-pull: they accumulate the flows w_ji v_i - w_ij v_j, and all other mixing uses the rows of W
      * scaled to sum to 1. A call of p2p_collective_laplacian may then either update the duals or return s.
      */
     P2P_METHOD_PUSH = 16,
@@ -210,8 +210,8 @@ enum {
     /**
      * Enables automatic tuning. Before round 0, a node may run additional instances of the method on a surrogate
      * problem, to find good multipliers for its first four automatic options of type P2P_OPT_STEP. The method must
-     * converge to the optimum and apply p2p_auto_factor to these options, as p2p_method_auto_step does. Built-in exact
-     * methods do not need this flag.
+     * converge to the optimum and apply p2p_auto_factor to these options, as p2p_method_auto_step does. Built-in
+     * exact methods do not need this flag.
      */
     P2P_METHOD_SEARCH = 1024,
     /** x holds the result of a single round rather than a model, so large changes do not indicate divergence. */
@@ -225,9 +225,9 @@ enum {
     /**
      * The method supports `straggler-timeout`. Its round must be a single stage that always uses the same
      * collectives, one of which is gossip with reference vectors. `send` must set m->dual_gain, and `receive` must
-     * use that collective for one call of p2p_collective_laplacian with dual vectors. A straggler skips rounds, so m->round may
-     * increase by more than 1. Such a method also runs on time-varying graphs, and on directed graphs, whose edges it
-     * uses in both directions.
+     * use that collective for one call of p2p_collective_laplacian with dual vectors. A straggler skips rounds, so
+     * m->round may increase by more than 1. Such a method also runs on time-varying graphs, and on directed graphs,
+     * whose edges it uses in both directions.
      */
     P2P_METHOD_SKIPS_STRAGGLERS = 16384,
     /**
@@ -274,16 +274,16 @@ typedef struct {
     /** Open collectives, allocate vectors, choose automatic parameters, and reject settings that cannot work. */
     p2p_status (*start)(void *self, p2p_method_context *m);
     /**
-     * Called once the maxima requested with p2p_method_agree_max are known. Recompute everything that depends on them,
-     * including the step size from p2p_method_auto_step. It may be NULL if nothing does.
+     * Called once the maxima requested with p2p_method_agree_max are known. Recompute everything that depends on
+     * them, including the step size from p2p_method_auto_step. It may be NULL if nothing does.
      */
     p2p_status (*agreed)(void *self, p2p_method_context *m);
     /**
      * `initial` sets up any state that depends on the initial point. If `initial_point` returns a point, m->g holds
      * the gradient there, by default on minibatch 0. The engine calls `initial` once, after `start` and before the
      * nodes agree on maxima. If an application-driven loop has to supply the gradient, the call is deferred to the
-     * beginning of the first round, and must not change any agreed number except the one passed to p2p_collective_set_range. Both
-     * callbacks may be NULL.
+     * beginning of the first round, and must not change any agreed number except the one passed to
+     * p2p_collective_set_range. Both callbacks may be NULL.
      */
     p2p_view (*initial_point)(void *self, p2p_method_context *m);
     void (*initial)(void *self, p2p_method_context *m);
@@ -330,8 +330,8 @@ typedef enum {
     P2P_MEMORY_ERROR_FEEDBACK_IF_BIASED, /* P2P_MEMORY_ERROR_FEEDBACK if the compressor is biased and stateless, otherwise P2P_MEMORY_NONE */
     /**
      * For P2P_ROUTE_GATHER. The root stores one vector of the iterate's dimension per node, which the method updates
-     * through p2p_heard. p2p_collective_receive then combines the stored vectors of all live nodes instead of the messages. They
-     * are checkpointed and resynchronised like reference vectors.
+     * through p2p_heard. p2p_collective_receive then combines the stored vectors of all live nodes instead of the
+     * messages. They are checkpointed and resynchronised like reference vectors.
      */
     P2P_MEMORY_PER_NODE
 } p2p_memory;
@@ -354,14 +354,15 @@ enum {
     P2P_COLLECTIVE_SENDERS =
         1024, /* P2P_ROUTE_GATHER: average only the references of the nodes that sent in this stage */
     /**
-     * For a P2P_ROUTE_BROADCAST of the mean that the gather `of` produced in the previous stage, with a compressor that
-     * keeps all nonzero entries. The root forwards the gathered messages instead if they are shorter. This does not
-     * apply to the compressors in `others`.
+     * For a P2P_ROUTE_BROADCAST of the mean that the gather `of` produced in the previous stage, with a compressor
+     * that keeps all nonzero entries. The root forwards the gathered messages instead if they are shorter. This does
+     * not apply to the compressors in `others`.
      */
     P2P_COLLECTIVE_RELAY = 2048,
     /**
-     * For P2P_ROUTE_ALL_REDUCE: the method uses only the weighted sum of the messages and never calls p2p_collective_own_message. With
-     * P2P_COLLECTIVE_SUMMED, the vector passed to p2p_collective_send is borrowed until `receive`, which must call p2p_collective_receive once.
+     * For P2P_ROUTE_ALL_REDUCE: the method uses only the weighted sum of the messages and never calls
+     * p2p_collective_own_message. With P2P_COLLECTIVE_SUMMED, the vector passed to p2p_collective_send is borrowed
+     * until `receive`, which must call p2p_collective_receive once.
      */
     P2P_COLLECTIVE_SUM_ONLY = 4096,
     P2P_COLLECTIVE_WIDENS =
@@ -369,19 +370,21 @@ enum {
     P2P_COLLECTIVE_ONE_MODEL =
         16384, /* P2P_ROUTE_ALL_REDUCE of part of x: all nodes share x, so a rejoining node copies it */
     /**
-     * For P2P_ROUTE_GOSSIP with tags: in `receive`, p2p_collective_laplacian multiplies w_ij by the smaller of the first tags sent by
-     * nodes i and j. Each node can thus choose its own gain, while the dual vectors of an edge still cancel.
+     * For P2P_ROUTE_GOSSIP with tags: in `receive`, p2p_collective_laplacian multiplies w_ij by the smaller of the
+     * first tags sent by nodes i and j. Each node can thus choose its own gain, while the dual vectors of an edge
+     * still cancel.
      */
     P2P_COLLECTIVE_WEIGHTED = 32768,
     /**
-     * For P2P_ROUTE_GOSSIP with a P2P_COMPRESSOR_ABSOLUTE compressor: each message carries the smallest range that fits, in 32 bits.
+     * For P2P_ROUTE_GOSSIP with a P2P_COMPRESSOR_ABSOLUTE compressor: each message carries the smallest range that
+     * fits, in 32 bits.
      */
     P2P_COLLECTIVE_OWN_RANGE = 65536,
     /**
-     * Enables preconditioning; see p2popt-cold(7). The collective must use P2P_COLLECTIVE_WEIGHTED and reference vectors, and
-     * be the only collective of a method that adapts its step size. The node may then change variables between
-     * rounds, in which case it zeroes all the method's other state and sets m->restarted. This adds 32 bits to each
-     * message.
+     * Enables preconditioning; see p2popt-cold(7). The collective must use P2P_COLLECTIVE_WEIGHTED and reference
+     * vectors, and be the only collective of a method that adapts its step size. The node may then change variables
+     * between rounds, in which case it zeroes all the method's other state and sets m->restarted. This adds 32 bits
+     * to each message.
      */
     P2P_COLLECTIVE_RESTARTS = 1 << 17
 };
@@ -421,7 +424,9 @@ typedef struct {
     const char *compressor;    /* such as "topk:k=1%" or "identity"; NULL or "": the swarm's compressor */
     const char *const *others; /* optional NULL-terminated list of compressors for p2p_collective_use_compressor */
     p2p_memory memory;
-    /** With P2P_MEMORY_REFERENCE and a decoded message q, receivers see h + gain q, and h += rate q after the stage. */
+    /**
+     * With P2P_MEMORY_REFERENCE and a decoded message q, receivers see h + gain q, and h += rate q after the stage.
+     */
     double rate, gain;
     p2p_view start;            /* initial reference h, the same at all nodes; zero if `data` is NULL */
     p2p_collective *of;        /* optional collective whose references this one uses and updates */
@@ -432,15 +437,17 @@ typedef struct {
     const double *agreed_rate; /* optional borrowed replacement for `rate`, which `agreed` can set */
     const p2p_power *power;    /* with P2P_COLLECTIVE_SUMMED; NULL: P2P_POWER_COLUMN with exponent 1 */
     size_t tags;               /* P2P_ROUTE_GOSSIP: number of extra floats per message, at most P2P_TAGS_MAX */
-    /** The callbacks for P2P_ROUTE_TREE, which also requires the compressor "identity", P2P_MEMORY_NONE and no flags. */
+    /**
+     * The callbacks for P2P_ROUTE_TREE, which also requires the compressor "identity", P2P_MEMORY_NONE and no flags.
+     */
     const struct p2p_tree_functions *tree;
 } p2p_collective_config;
 
 /**
  * Open a collective. The node owns the result, and copies the data in `config` unless they are marked as borrowed.
  *
- * Opening a gather, broadcast or all-reduce marks the iterate as P2P_STATE_REPLICATED. The exception is a P2P_COLLECTIVE_SUMMED all-reduce
- * that has its own `dim` and lacks P2P_COLLECTIVE_ONE_MODEL.
+ * Opening a gather, broadcast or all-reduce marks the iterate as P2P_STATE_REPLICATED. The exception is a
+ * P2P_COLLECTIVE_SUMMED all-reduce that has its own `dim` and lacks P2P_COLLECTIVE_ONE_MODEL.
  *
  * @return P2P_OK; P2P_EINVAL if the members of `config` are inconsistent; P2P_ENOMEM; P2P_ENOTSUP if the topology or
  *     the compressor does not support the collective. If the topology does not support the route, the call has no
@@ -472,8 +479,8 @@ P2P_API p2p_status p2p_state_scalar(p2p_method_context *m, const char *name, p2p
 /** Allocate zeroed memory that the node frees. It is not saved in checkpoints. Returns NULL if memory runs out. */
 P2P_API void *p2p_method_alloc(p2p_method_context *m, size_t bytes);
 /**
- * Allocate zeroed memory that is saved in checkpoints. This works like p2p_method_alloc, but the bytes are P2P_STATE_LOCAL state and
- * are saved verbatim under `name`, so they must not contain pointers.
+ * Allocate zeroed memory that is saved in checkpoints. This works like p2p_method_alloc, but the bytes are
+ * P2P_STATE_LOCAL state and are saved verbatim under `name`, so they must not contain pointers.
  */
 P2P_API void *p2p_state_bytes(p2p_method_context *m, const char *name, size_t bytes);
 /** Create zeroed dual vectors with the iterate's dimension. The node owns them and checkpoints them under `name`. */
@@ -481,8 +488,9 @@ P2P_API p2p_status p2p_duals_new(p2p_method_context *m, const char *name, p2p_du
 /** Create dual vectors like p2p_duals_new, but with the dimension of the collective c. */
 P2P_API p2p_status p2p_duals_for(p2p_method_context *m, const p2p_collective *c, const char *name, p2p_duals **out);
 /**
- * Set a geometrically shrinking range for a P2P_COMPRESSOR_ABSOLUTE compressor. The range in round k is *first times decay^k.
- * With minibatches, after a failure, or with P2P_COLLECTIVE_WIDENS, a node widens its range if its reference cannot keep up.
+ * Set a geometrically shrinking range for a P2P_COMPRESSOR_ABSOLUTE compressor. The range in round k is *first times
+ * decay^k. With minibatches, after a failure, or with P2P_COLLECTIVE_WIDENS, a node widens its range if its reference
+ * cannot keep up.
  *
  * @param first borrowed, so that the nodes can agree on its value with p2p_method_agree_max.
  * @return P2P_OK; P2P_EINVAL if c or `first` is NULL, or `decay` is not in (0, 1].
@@ -501,8 +509,8 @@ P2P_API p2p_status p2p_method_agree_max(p2p_method_context *m, double *out);
  * smoothness constant, or simply `factor` if `limit` is 0. If `limit` is positive and the user chose a step size of
  * limit / L or more, a warning is logged.
  *
- * If L is needed but unknown, the step size is 1 for P2P_PROBLEM_PSEUDO_GRADIENT, and min(factor, 0.3) with a warning for
- * P2P_PROBLEM_NEURAL_NETWORK.
+ * If L is needed but unknown, the step size is 1 for P2P_PROBLEM_PSEUDO_GRADIENT, and min(factor, 0.3) with a warning
+ * for P2P_PROBLEM_NEURAL_NETWORK.
  *
  * @return P2P_OK; P2P_EINVAL if L is needed but unknown for any other problem.
  */
@@ -545,14 +553,17 @@ P2P_API p2p_status p2p_options_parse(const char *family, const p2p_component_inf
  * Compress and send a vector through a collective. x must have the collective's dimension and type, or be
  * P2P_NO_VECTOR. With P2P_ROUTE_BROADCAST, only the root's x is used.
  *
- * With P2P_COLLECTIVE_OPTIONAL, a second call in the same stage replaces the first message, so a method can inspect the decoded
- * message with p2p_collective_own_message and then withdraw it by sending P2P_NO_VECTOR. This does not work with error feedback or
- * stateful compressors.
+ * With P2P_COLLECTIVE_OPTIONAL, a second call in the same stage replaces the first message, so a method can inspect
+ * the decoded message with p2p_collective_own_message and then withdraw it by sending P2P_NO_VECTOR. This does not
+ * work with error feedback or stateful compressors.
  *
  * @return P2P_OK; P2P_EDIVERGED if x has a non-finite entry; P2P_EINVAL if the call is invalid.
  */
 P2P_API p2p_status p2p_collective_send(p2p_method_context *m, p2p_collective *c, p2p_view x);
-/** Send an explicit update to the reference vector. This works like p2p_collective_send, but sends C(d) instead of C(x - h). */
+/**
+ * Send an explicit update to the reference vector. This works like p2p_collective_send, but sends C(d) instead of C(x
+ * - h).
+ */
 P2P_API p2p_status p2p_collective_send_innovation(p2p_method_context *m, p2p_collective *c, p2p_view d);
 /**
  * Select an alternative compressor for the current stage. Index 0 is the collective's main compressor, and i > 0 is
@@ -568,7 +579,8 @@ P2P_API void p2p_collective_use_compressor(p2p_method_context *m, p2p_collective
  */
 P2P_API int p2p_method_sample_participants(p2p_method_context *m, size_t count, uint32_t round);
 /**
- * Restrict this stage's gather to senders that the method chooses. Call it at the same point as p2p_method_sample_participants.
+ * Restrict this stage's gather to senders that the method chooses. Call it at the same point as
+ * p2p_method_sample_participants.
  *
  * @param sends one flag per node, which is 1 for a sender. The array is copied, and must be the same at all nodes.
  * @return 1 if this node is a sender, otherwise 0.
@@ -576,7 +588,8 @@ P2P_API int p2p_method_sample_participants(p2p_method_context *m, size_t count, 
 P2P_API int p2p_method_set_participants(p2p_method_context *m, const unsigned char *sends);
 
 /* ---- receiving. These functions are meant for a stage's `receive` callback. If `send` calls p2p_collective_receive,
- * p2p_collective_receive_into or p2p_collective_laplacian, they operate on the reference vectors, without the current stage's messages.
+ * p2p_collective_receive_into or p2p_collective_laplacian, they operate on the reference vectors, without the current
+ * stage's messages.
  */
 
 /**
@@ -594,8 +607,8 @@ P2P_API int p2p_method_set_participants(p2p_method_context *m, const unsigned ch
  */
 P2P_API p2p_status p2p_collective_receive(p2p_method_context *m, p2p_collective *c, p2p_vec z);
 /**
- * Compute z = a y + b r, where r is the result of p2p_collective_receive. This is available only for P2P_ROUTE_GOSSIP. z may be the
- * same vector as y, and y is not read if a is 0.
+ * Compute z = a y + b r, where r is the result of p2p_collective_receive. This is available only for
+ * P2P_ROUTE_GOSSIP. z may be the same vector as y, and y is not read if a is 0.
  */
 P2P_API p2p_status p2p_collective_receive_into(p2p_method_context *m, p2p_collective *c, double a, p2p_view y,
                                                double b, p2p_vec z);
@@ -686,9 +699,9 @@ P2P_API p2p_status p2p_method_register(const p2p_method *table);
 
 /**
  * Declare that a method supports fixed-duration rounds. Call this from `start`, or the `round-duration` setting is
- * rejected. With that setting, the clock rather than p2p_method_set_passes determines the number of passes through the stages.
- * Each pass is one local step, whose gradient is evaluated at the first stage's `send_point`, and only the last pass
- * may send.
+ * rejected. With that setting, the clock rather than p2p_method_set_passes determines the number of passes through
+ * the stages. Each pass is one local step, whose gradient is evaluated at the first stage's `send_point`, and only
+ * the last pass may send.
  *
  * @return 1 if `round-duration` is set, otherwise 0.
  */

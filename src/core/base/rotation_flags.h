@@ -1,4 +1,7 @@
-/* Private flags with which a built-in method requests rotated(C). They extend two enumerations in p2popt/unstable/method.h. */
+/*
+ * Private flags with which a built-in method requests rotated(C). They extend two enumerations in
+ * p2popt/unstable/method.h.
+ */
 #ifndef P2PI_ROTATION_FLAGS_H
 #define P2PI_ROTATION_FLAGS_H
 

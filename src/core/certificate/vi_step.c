@@ -6,12 +6,13 @@
  *
  * M and q below are J and g, extended by one equation for the total of each simplex.
  *
- * The unknowns z are the step, followed by one multiplier for each simplex. Each entry of the force M z + q must be 0,
- * unless that unknown is held at a bound against which the force pushes it.
+ * The unknowns z are the step, followed by one multiplier for each simplex. Each entry of the force M z + q must be
+ * 0, unless that unknown is held at a bound against which the force pushes it.
  *
  * z starts at 0 with the active set of x, and with invented forces that make this a solution. Both then move in a
  * straight line towards the true solution for the present active set, until an unknown reaches a bound or a force
- * changes its sign. That unknown is held or released, which gives the next line. If J is monotone, the path is unique.
+ * changes its sign. That unknown is held or released, which gives the next line. If J is monotone, the path is
+ * unique.
  */
 #include "core/certificate/vi_step.h"
 

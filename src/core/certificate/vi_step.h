@@ -4,10 +4,11 @@
  *
  *     x + s = P(x + s - (g + J s)).
  *
- * If no constraint is active at x + s, this is the ordinary step -J^-1 g. The set may consist of bounds and simplices.
+ * If no constraint is active at x + s, this is the ordinary step -J^-1 g. The set may consist of bounds and
+ * simplices.
  *
- * The equation is a mixed complementarity problem, which is solved by parametric principal pivoting. Unlike the solver
- * of affine_vi.h, this one needs no BLAS, so that all nodes obtain bitwise identical results.
+ * The equation is a mixed complementarity problem, which is solved by parametric principal pivoting. Unlike the
+ * solver of affine_vi.h, this one needs no BLAS, so that all nodes obtain bitwise identical results.
  *
  * Sources: Josephy, "Newton's method for generalized equations", 1979; Cottle, Pang, Stone, "The Linear
  * Complementarity Problem", section 4.5.

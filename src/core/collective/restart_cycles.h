@@ -1,6 +1,6 @@
 /*
- * Asynchronous restarts for gossip with P2P_COLLECTIVE_RESTARTS. Each node begins a new restart cycle as soon as it learns of
- * it, so the nodes need not agree on a round.
+ * Asynchronous restarts for gossip with P2P_COLLECTIVE_RESTARTS. Each node begins a new restart cycle as soon as it
+ * learns of it, so the nodes need not agree on a round.
  *
  * Every message carries its sender's cycle. A reference vector is reset to 0 by the first message of a cycle, which
  * keeps both copies equal regardless of the receiver's cycle. An edge has weight 0 while its ends are in different

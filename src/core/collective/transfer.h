@@ -101,7 +101,10 @@ float p2pi_transfer_tag(const p2pi_transfer *self, p2pi_message message, size_t 
 uint32_t p2pi_transfer_cycle(const p2pi_transfer *self, p2pi_message message);
 /** Returns true if a validated message is non-empty and belongs to this node's restart cycle. */
 bool p2pi_transfer_counts(const p2pi_transfer *self, p2pi_message message);
-/** Returns the factor of w_ij for P2P_COLLECTIVE_WEIGHTED, from the two messages of an edge. It is 0 unless both count. */
+/**
+ * Returns the factor of w_ij for P2P_COLLECTIVE_WEIGHTED, from the two messages of an edge. It is 0 unless both
+ * count.
+ */
 double p2pi_transfer_weight(const p2pi_transfer *self, p2pi_message mine, p2pi_message theirs);
 
 /** Returns the gain in a checked message of a transfer with P2PI_DATED. */

@@ -9,7 +9,8 @@
 #include <stdarg.h>
 
 /*
- * Register v for checkpoints, unless it is scratch. A rejoining node also copies P2P_STATE_REPLICATED state from a neighbour.
+ * Register v for checkpoints, unless it is scratch. A rejoining node also copies P2P_STATE_REPLICATED state from a
+ * neighbour.
  */
 static p2p_status
 add_state(p2pi_part *self, const char *name, p2p_keeping keeping, p2p_vec v)
@@ -191,8 +192,8 @@ p2p_method_local_step(const p2p_method_context *m)
 }
 
 /*
- * Give c's quantiser the range *first decay^k in round k. With minibatches or P2P_COLLECTIVE_WIDENS, a node widens it if its
- * reference vector cannot keep up.
+ * Give c's quantiser the range *first decay^k in round k. With minibatches or P2P_COLLECTIVE_WIDENS, a node widens it
+ * if its reference vector cannot keep up.
  */
 p2p_status
 p2p_collective_set_range(p2p_method_context *m, p2p_collective *c, const double *first, double decay)

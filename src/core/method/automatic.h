@@ -68,14 +68,17 @@ p2p_status p2pi_need_all_samples(const p2p_method_context *m);
 /** P2P_EINVAL: gossip is above 1/beta. */
 p2p_status p2pi_check_gossip(const p2p_method_context *m, double gossip);
 /**
- * p2p_method_auto_step for a method that mixes plain iterates, with `steps` gradient steps per mix. P2P_ENOTSUP: the step
- * size is automatic, and the noise of the channel can cause divergence.
+ * p2p_method_auto_step for a method that mixes plain iterates, with `steps` gradient steps per mix. P2P_ENOTSUP: the
+ * step size is automatic, and the noise of the channel can cause divergence.
  */
 p2p_status p2pi_mixing_step(p2p_method_context *m, double factor, double limit, double steps);
 
 /** Returns true if the application supplies updates and L is unknown, so that it controls the learning rate. */
 bool p2pi_has_updates(const p2p_method_context *m);
-/** p2p_method_auto_step for a factor that offsets a momentum. Unlike a factor from a theorem, it also applies to updates. */
+/**
+ * p2p_method_auto_step for a factor that offsets a momentum. Unlike a factor from a theorem, it also applies to
+ * updates.
+ */
 p2p_status p2pi_momentum_step(p2p_method_context *m, double factor, double limit);
 /** Fails with P2P_ENOTSUP if the application supplies updates, which are noisy and cannot repeat a minibatch. */
 p2p_status p2pi_need_gradients(const p2p_method_context *m);

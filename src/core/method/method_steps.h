@@ -8,7 +8,10 @@
 
 /** Open a collective of uncompressed vectors. */
 p2p_status p2pi_open_plain(p2p_method_context *m, p2p_collective **out, p2p_route route, unsigned flags);
-/** Open an all-reduce with P2P_COLLECTIVE_SUMMED. dim is as in p2p_collective_config. stream: its random stream, from 0. */
+/**
+ * Open an all-reduce with P2P_COLLECTIVE_SUMMED. dim is as in p2p_collective_config. stream: its random stream, from
+ * 0.
+ */
 p2p_status p2pi_open_sum(p2p_method_context *m, p2p_collective **out, const char *spec, size_t dim, unsigned stream);
 /** As p2p_state_vector, but the vector starts at x_0. */
 p2p_status p2pi_copy_of_x(p2p_method_context *m, const char *name, p2p_keeping keeping, p2p_vec *out);

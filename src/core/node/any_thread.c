@@ -83,8 +83,8 @@ p2p_node_shares(p2p_node *self, p2p_site_share *shares)
 /* ---- functions that take the node lock */
 
 /*
- * Validate the configuration passed to p2p_node_update_members, in which only the keys of other nodes may change. With dynamic
- * membership, only its signed peer records take effect, so there is nothing to check here.
+ * Validate the configuration passed to p2p_node_update_members, in which only the keys of other nodes may change.
+ * With dynamic membership, only its signed peer records take effect, so there is nothing to check here.
  */
 static p2p_status
 check_successor(const p2p_node *self, p2p_swarm *next)

@@ -89,8 +89,8 @@ p2pi_swarm_relay_between(const p2p_swarm *swarm, size_t i, size_t j)
 }
 
 /*
- * Reject edges between two nodes behind NAT that have no relay. Once the membership has changed (swarm->cards), such
- * edges are tolerated and simply stay down.
+ * Reject edges between two nodes behind NAT that have no relay. Once the membership has changed (swarm->records),
+ * such edges are tolerated and simply stay down.
  */
 static p2p_status
 check_nat(const p2p_topology *topology, const p2p_swarm *swarm)

@@ -29,8 +29,8 @@ p2p_status p2pi_swarm_add_peer_record(p2p_swarm *swarm, const p2p_peer *record);
 /** Get a node's peer record. Fields missing from the configuration are "". */
 void p2pi_swarm_peer_record(const p2p_swarm *swarm, size_t rank, p2p_peer *out);
 /**
- * Like p2pi_swarm_peer_record, but gets the founder listed in the configuration even if a signed peer record has replaced
- * it.
+ * Like p2pi_swarm_peer_record, but gets the founder listed in the configuration even if a signed peer record has
+ * replaced it.
  */
 void p2pi_swarm_founder(const p2p_swarm *swarm, size_t rank, p2p_peer *out);
 

@@ -1,6 +1,6 @@
 /*
  * Dynamic membership. A *seat* is a rank, and the *founders* are the nodes in the configuration. A peer record
- * (*card*) signed by the *admitter* replaces a seat's occupant, and the highest serial number wins. See seats.h.
+ * signed by the *admitter* replaces a seat's occupant, and the highest serial number wins. See seats.h.
  */
 #include "core/swarm/seats.h"
 
@@ -209,7 +209,7 @@ prepare_signing(p2p_swarm *swarm, const p2p_identity *admitter)
     return p2pi_seats_load(swarm);
 }
 
-/* card NULL empties the seat. */
+/* A NULL record empties the seat. */
 static p2p_status
 sign(p2p_swarm *swarm, const p2p_identity *admitter, size_t seat, const p2p_peer *record)
 {

@@ -92,7 +92,7 @@ broadcast_note(const p2pi_launch_group *group, const rank_record *first, char no
     return st;
 }
 
-/* Collect every rank's peer record in `cards`, and copy the text `note` from rank 0 to the others. */
+/* Collect every rank's peer record in `records`, and copy the text `note` from rank 0 to the others. */
 p2p_status
 p2pi_gather_peer_records(const p2pi_launch_group *group, const p2p_peer *own, char note[P2PI_NOTE_SIZE],
                          p2p_peer *records)

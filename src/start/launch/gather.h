@@ -18,7 +18,7 @@ typedef struct {
 
 /**
  * @param note  text that rank 0 sends to the other ranks. A non-empty note costs a second all-gather.
- * @param cards receives the peer record of each rank.
+ * @param records receives the peer record of each rank.
  * @return as p2p_swarm_bootstrap_allgather.
  */
 p2p_status p2pi_gather_peer_records(const p2pi_launch_group *group, const p2p_peer *own, char note[P2PI_NOTE_SIZE],

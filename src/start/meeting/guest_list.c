@@ -237,7 +237,7 @@ conflict(const p2p_peer *a, const p2p_peer *b)
 }
 
 /*
- * Returns false if another site has the key or endpoint of `card`. An absent guest has released its port, so its
+ * Returns false if another site has the key or endpoint of `record`. An absent guest has released its port, so its
  * conflicting record is removed or changed instead.
  */
 static bool

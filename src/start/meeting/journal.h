@@ -1,6 +1,6 @@
 /*
- * Persists a site's state in a meeting (p2p_invitation_config.journal), so that it can resume after a restart. The file is
- * replaced atomically and contains these fields:
+ * Persists a site's state in a meeting (p2p_invitation_config.journal), so that it can resume after a restart. The
+ * file is replaced atomically and contains these fields:
  *
  *     format  subject  endpoint  promise  guests
  *

@@ -22,7 +22,7 @@ p2p_status p2pi_offer_make(char **text, const p2p_swarm *swarm);
  * Build a site's configuration from an offer. The offer is untrusted, so no file that it names is opened.
  *
  * @param data  the site's data file, or NULL.
- * @param cards the peer records of all nodes, or NULL for nodes without endpoints and keys.
+ * @param records the peer records of all nodes, or NULL for nodes without endpoints and keys.
  * @return P2P_OK; P2P_EPROTO if the offer is not allowed; P2P_EINVAL or P2P_EPARSE if it is invalid or does not match
  *     the data.
  */

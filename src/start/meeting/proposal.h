@@ -41,7 +41,7 @@ typedef struct {
     char confirmed[sizeof(p2p_code)]; /* the swarm code */
 } p2pi_meeting_proposal;
 
-/** Returns a text from malloc, or NULL. cards may be NULL. */
+/** Returns a text from malloc, or NULL. `records` may be NULL. */
 char *p2pi_proposal_format(const char *settings, const p2p_peer *records, size_t nodes);
 char *p2pi_proposal_format_late(const char *settings, const p2p_swarm *swarm, size_t seat, uint32_t columns);
 

@@ -1,6 +1,6 @@
 /*
  * The inviter's message loop. It answers the requests (*knocks*) of invited sites (*guests*) with the settings
- * (*offer*), and finally with all peer records (*cards*).
+ * (*offer*), and finally with all peer records.
  */
 #include "start/meeting/reception.h"
 

@@ -32,9 +32,9 @@ typedef struct {
 /**
  * Wait for the peer records. They belong to the latest offer, which the guest has accepted.
  *
- * @param cards receives the records of all nodes, which the caller frees. The guest's record is at the offered rank,
- *     and may have been renamed. With a ticket, the result is NULL if the inviter is silent or a running node was
- *     found.
+ * @param records receives the records of all nodes, which the caller frees. The guest's record is at the offered
+ *     rank, and may have been renamed. With a ticket, the result is NULL if the inviter is silent or a running node
+ *     was found.
  * @return as p2p_swarm_join.
  */
 p2p_status p2pi_visit_run(const p2pi_visit *config, p2p_peer **records);

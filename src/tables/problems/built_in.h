@@ -28,7 +28,10 @@ p2p_status p2pi_problem_option(const p2p_spec *spec, const char *key, int64_t *v
 /** Returns true if the loss of this spec takes its labels as classes, and false for numbers or an invalid spec. */
 bool p2pi_problem_has_classes(const char *spec);
 
-/* p2p_problem_new_builtin finds these two options by their names. It replaces auto before `open`, and applies the weights. */
+/*
+ * p2p_problem_new_builtin finds these two options by their names. It replaces auto before `open`, and applies the
+ * weights.
+ */
 enum { P2PI_WEIGHTS_AUTO, P2PI_WEIGHTS_NODES, P2PI_WEIGHTS_SAMPLES };
 #define P2PI_WEIGHTS_OPTION(type, field)                                                                             \
     {                                                                                                                \

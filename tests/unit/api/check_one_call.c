@@ -87,7 +87,10 @@ START_TEST(a_declared_convexity_gives_a_bound)
     problem.strong_convexity = -1;
     ck_assert_int_eq(p2p_solve_in_process(&problem, 3, x, &verdict), P2P_EINVAL);
     ck_assert_ptr_nonnull(strstr(p2p_last_error(), "convexity is -1"));
-    /* A caller compiled before `strong_convexity` was added has a shorter struct, so the invalid value must be ignored. */
+    /*
+     * A caller compiled before `strong_convexity` was added has a shorter struct, so the invalid value must be
+     * ignored.
+     */
     problem.size = offsetof(p2p_solve_config, strong_convexity);
     ck_ok(p2p_solve_in_process(&problem, 3, x, &verdict));
     ck_assert_int_ne(verdict.measure, P2P_MEASURE_BOUND);

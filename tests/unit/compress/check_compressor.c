@@ -147,8 +147,8 @@ static const struct {
 };
 
 /*
- * P2P_COMPRESSOR_CORRELATED means that all nodes drop the same entries, so that their errors do not average out. A wrapper
- * inherits it. In induced(A,B), B compresses the error of A, so only B matters.
+ * P2P_COMPRESSOR_CORRELATED means that all nodes drop the same entries, so that their errors do not average out. A
+ * wrapper inherits it. In induced(A,B), B compresses the error of A, so only B matters.
  */
 START_TEST(common_errors_are_inherited)
 {

@@ -1,6 +1,6 @@
 /*
  * Forms swarms by invitation over the loopback interface. Each ticket that the inviter issues starts the next guest
- * on a thread. A card is a site's peer record, and the host "nat" means that a site accepts no connections.
+ * on a thread. The host "nat" means that a site accepts no connections.
  */
 #include "core/transport/listener.h"
 #include "runner.h"

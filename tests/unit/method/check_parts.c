@@ -187,8 +187,8 @@ START_TEST(parts_draw_different_random_numbers)
 END_TEST
 
 /*
- * P2P_PROBLEM_PSEUDO_GRADIENT declares the gradient to be the result of the application's own steps. The engine may have to
- * assemble the point of evaluation from chunks, and `gradient` fails if it does so in the output vector.
+ * P2P_PROBLEM_PSEUDO_GRADIENT declares the gradient to be the result of the application's own steps. The engine may
+ * have to assemble the point of evaluation from chunks, and `gradient` fails if it does so in the output vector.
  */
 START_TEST(updates_change_no_result_of_local_steps)
 {
@@ -252,7 +252,10 @@ start_scaled(void *self, p2p_method_context *m)
     return p2p_collective_open(m, &c, &(p2p_collective_config){ .flags = P2P_COLLECTIVE_SCALED });
 }
 
-/* P2P_COLLECTIVE_SCALED wraps the compressor in scaled(). Wrapping it again for a part would fail, because it is then biased. */
+/*
+ * P2P_COLLECTIVE_SCALED wraps the compressor in scaled(). Wrapping it again for a part would fail, because it is then
+ * biased.
+ */
 START_TEST(parts_scale_a_compressor_once)
 {
     static const p2p_method table = { .size = sizeof table,

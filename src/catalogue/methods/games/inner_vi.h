@@ -46,7 +46,8 @@ p2pi_inner_solves(const p2pi_inner_vi *self, const p2p_method_context *m)
 }
 
 /**
- * Only the solver sends, by P2P_COLLECTIVE_OPTIONAL gossip. A broadcast cannot do this on a complete graph, where all are roots.
+ * Only the solver sends, by P2P_COLLECTIVE_OPTIONAL gossip. A broadcast cannot do this on a complete graph, where all
+ * are roots.
  */
 p2p_status p2pi_inner_send(const p2pi_inner_vi *self, p2p_method_context *m, p2p_collective *c, p2p_vec x);
 /** z = the vector of the lowest node that has sent one, if any. P2P_ETIMEDOUT: the root of a star has failed. */

@@ -95,8 +95,8 @@ p2pi_hessians_send_with_distance(p2pi_newton *self, p2p_method_context *m)
 
 /*
  * Advances `mean` by `a` times the mean message of c. It is first reset to the mean of the stored references if they
- * differ by more than rounding error, as after a worker fails. p2p_collective_receive returns that mean without this round's
- * messages, because the gain of c is 0.
+ * differ by more than rounding error, as after a worker fails. p2p_collective_receive returns that mean without this
+ * round's messages, because the gain of c is 0.
  */
 p2p_status
 p2pi_hessians_track(const p2pi_newton *self, p2p_method_context *m, p2p_collective *c, p2p_vec mean, p2p_vec scratch)

@@ -271,8 +271,8 @@ open_levels(three_point *self, p2p_method_context *m)
 }
 
 /*
- * Opens the collectives that this variant needs. For lag, clag and 3pcv5, P2P_COLLECTIVE_SILENT follows the literature in
- * counting one bit for the choice of message.
+ * Opens the collectives that this variant needs. For lag, clag and 3pcv5, P2P_COLLECTIVE_SILENT follows the
+ * literature in counting one bit for the choice of message.
  */
 static p2p_status
 open_map(three_point *self, p2p_method_context *m)

@@ -1,6 +1,6 @@
 /*
- * The P2P_ROUTE_GOSSIP route. A neighbour whose message is missing is treated as having this node's vector, so its edge
- * contributes nothing to the Laplacian and its mixing weight moves to this node.
+ * The P2P_ROUTE_GOSSIP route. A neighbour whose message is missing is treated as having this node's vector, so its
+ * edge contributes nothing to the Laplacian and its mixing weight moves to this node.
  */
 #ifndef P2PI_GOSSIP_ROUTE_H
 #define P2PI_GOSSIP_ROUTE_H

@@ -1,6 +1,6 @@
 /*
- * P2P_COLLECTIVE_RELAY. The mean of many sparse messages can be longer than all of these messages together. The root then
- * forwards the messages, and every node computes the mean in the same order. A relayed message has this form:
+ * P2P_COLLECTIVE_RELAY. The mean of many sparse messages can be longer than all of these messages together. The root
+ * then forwards the messages, and every node computes the mean in the same order. A relayed message has this form:
  *
  *     byte 0, then for each node in ascending order: varint length, message. Length 0: the node was not heard.
  *

@@ -1,6 +1,6 @@
 /*
- * The P2P_ROUTE_TREE route: round trips up and down a spanning tree (convergecast, then broadcast). Each round is one hop,
- * so all nodes execute the same hops regardless of what they know about the tree.
+ * The P2P_ROUTE_TREE route: round trips up and down a spanning tree (convergecast, then broadcast). Each round is one
+ * hop, so all nodes execute the same hops regardless of what they know about the tree.
  *
  * When a tree edge fails, or an edge may reconnect lost nodes, its ends start a topology discovery. They flood their
  * maps (tree_map.h), to which each node adds its own edges. A discovery is identified by the round in which it began,

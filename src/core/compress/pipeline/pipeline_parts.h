@@ -159,7 +159,9 @@ p2pi_quantiser_symbols(const p2pi_quantiser *q, size_t k)
 /** Whether all values that a scale can decode to are finite in the element type. */
 bool p2pi_scale_fits(const p2pi_quantiser *q, double scale);
 
-/** The dithers of entries at .. at + n - 1. A quantiser without P2P_COMPRESSOR_RANDOM gets the number `fixed` instead. */
+/**
+ * The dithers of entries at .. at + n - 1. A quantiser without P2P_COMPRESSOR_RANDOM gets the number `fixed` instead.
+ */
 void p2pi_quantiser_dithers(const p2pi_quantiser *q, size_t at, size_t n, double fixed, double *u);
 
 /** For use in vtables: the only scale is the norm, rounded up. */

@@ -141,8 +141,8 @@ sgda_send(void *instance, p2p_method_context *m)
 /* ---- start */
 
 /*
- * The automatic step size is factor / L, and one of limit / L or more causes a warning. P2P_COLLECTIVE_AGGREGATED in `flags`
- * selects R instead of the mean. Restarts periodically move x to the average of the iterates (restart.h).
+ * The automatic step size is factor / L, and one of limit / L or more causes a warning. P2P_COLLECTIVE_AGGREGATED in
+ * `flags` selects R instead of the mean. Restarts periodically move x to the average of the iterates (restart.h).
  */
 static p2p_status
 start(basic *self, p2p_method_context *m, double factor, double limit, unsigned flags)
@@ -176,7 +176,9 @@ seg_start(void *instance, p2p_method_context *m)
     return st;
 }
 
-/* Start popov or frb, which reuse the previous operator value g. It is identical at all nodes (P2P_STATE_REPLICATED). */
+/*
+ * Start popov or frb, which reuse the previous operator value g. It is identical at all nodes (P2P_STATE_REPLICATED).
+ */
 static p2p_status
 past_start(void *instance, p2p_method_context *m)
 {

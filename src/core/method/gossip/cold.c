@@ -65,8 +65,8 @@ static const p2p_stage paper_round = {
 
 /*
  * Choose the round, and open e and d. flags: those of e that the compressor or the range needs. With an adaptive step
- * size, P2P_COLLECTIVE_RESTARTS enables preconditioning. With a fixed one, P2P_COLLECTIVE_AGGREGATED lets the configured aggregator replace
- * the weighted mean.
+ * size, P2P_COLLECTIVE_RESTARTS enables preconditioning. With a fixed one, P2P_COLLECTIVE_AGGREGATED lets the
+ * configured aggregator replace the weighted mean.
  */
 static p2p_status
 start(p2pi_cold *self, p2p_method_context *m, unsigned flags)

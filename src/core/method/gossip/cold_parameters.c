@@ -134,8 +134,9 @@ choose_decay(p2pi_cold *self, p2p_method_context *m)
 }
 
 /*
- * Fill in the automatic parameters. By default each message carries its own quantisation range (P2P_COLLECTIVE_OWN_RANGE). If
- * `decay` or `scale` is set, or the aggregator is robust, the range follows a common schedule instead (P2P_COLLECTIVE_WIDENS).
+ * Fill in the automatic parameters. By default each message carries its own quantisation range
+ * (P2P_COLLECTIVE_OWN_RANGE). If `decay` or `scale` is set, or the aggregator is robust, the range follows a common
+ * schedule instead (P2P_COLLECTIVE_WIDENS).
  */
 p2p_status
 p2pi_dyna_cold_parameters(p2pi_cold *self, p2p_method_context *m, unsigned *flags)

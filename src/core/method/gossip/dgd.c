@@ -112,7 +112,10 @@ choose_order(dgd *self, p2p_method_context *m)
 
 /* ---- start */
 
-/* The automatic step size is half the stability limit, limit / L. P2P_COLLECTIVE_AGGREGATED in `flags` enables the aggregator. */
+/*
+ * The automatic step size is half the stability limit, limit / L. P2P_COLLECTIVE_AGGREGATED in `flags` enables the
+ * aggregator.
+ */
 static p2p_status
 start(dgd *self, p2p_method_context *m, unsigned flags)
 {

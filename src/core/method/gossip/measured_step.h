@@ -19,8 +19,8 @@
  * size by 4.
  *
  * No global agreement is needed. The method attaches its step size to each message as a tag and weights its edges
- * accordingly (P2P_COLLECTIVE_WEIGHTED). It must apply the prox before sending, so that its fixed point is independent of the
- * step sizes.
+ * accordingly (P2P_COLLECTIVE_WEIGHTED). It must apply the prox before sending, so that its fixed point is
+ * independent of the step sizes.
  *
  * Source of the single-node rule: Malitsky, Mishchenko, "Adaptive gradient descent without descent", ICML 2020,
  * arXiv:1910.09529. The growth limit and the decentralised use are heuristics.
@@ -71,8 +71,9 @@ bool p2pi_step_is_measurable(const p2p_run_info *setting, const p2p_problem *pro
                              const p2p_method_options *options);
 
 /**
- * Prepare to measure if the step size is auto, L is unknown and the gradients are exact. Else call p2p_method_auto_step with
- * `factor` and `limit`. cap: the largest stable step size of the method in units of 1 / L, with a margin.
+ * Prepare to measure if the step size is auto, L is unknown and the gradients are exact. Else call
+ * p2p_method_auto_step with `factor` and `limit`. cap: the largest stable step size of the method in units of 1 / L,
+ * with a margin.
  */
 p2p_status p2pi_measured_step_start(p2pi_measured_step *self, p2p_method_context *m,
                                     const p2p_method_options *options, double factor, double limit, double cap);

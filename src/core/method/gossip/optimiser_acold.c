@@ -65,8 +65,8 @@ lacks_levels(const p2pi_optimiser_acold *self, const p2p_method_context *m)
 
 /*
  * d_i is handed to the application only now, because silent edges decay between rounds (edge_decay.h). The
- * application fills in the rates of the layers that it trains. `uses_second_moments` tells it whether this round needs its
- * second moments.
+ * application fills in the rates of the layers that it trains. `uses_second_moments` tells it whether this round
+ * needs its second moments.
  */
 static p2p_view
 at_x(void *instance, p2p_method_context *m)

@@ -4,8 +4,8 @@
  * The inner optimiser takes tau steps in each round on a local model y. Its state is never sent. The outer optimiser
  * updates x, and treats x - y as its gradient.
  *
- * The application may take the inner steps itself (P2P_PROBLEM_PSEUDO_GRADIENT). Its gradient is then already x - y, so the
- * defaults become one step of sgd with step size 1.
+ * The application may take the inner steps itself (P2P_PROBLEM_PSEUDO_GRADIENT). Its gradient is then already x - y,
+ * so the defaults become one step of sgd with step size 1.
  */
 #ifndef P2PI_TWO_LEVELS_H
 #define P2PI_TWO_LEVELS_H

@@ -52,7 +52,10 @@ p2p_status p2pi_optimiser_start_own(p2pi_optimiser *self, p2p_method_context *m,
 p2pi_optimiser p2pi_optimiser_slice(const p2pi_optimiser *self, size_t from, const p2p_layer *layer);
 /** Update x along g with the step size lr. g may be overwritten. */
 void p2pi_optimiser_step(p2pi_optimiser *self, p2p_vec x, p2p_vec g, double lr);
-/** p2p_method_auto_step with `share` of the usual step size of the optimiser, also for updates. Second moments need no L. */
+/**
+ * p2p_method_auto_step with `share` of the usual step size of the optimiser, also for updates. Second moments need no
+ * L.
+ */
 p2p_status p2pi_optimiser_auto_step(const p2pi_optimiser_param *p, p2p_method_context *m, double share);
 /**
  * Replace beta=auto. Returns the `share` that suits it. exact: the optimiser gets the exact gradient of f, so

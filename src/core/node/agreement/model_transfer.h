@@ -1,7 +1,7 @@
 /*
  * State transfer of the model from which a node starts, together with the "kept data": non-trainable data that the
- * application attaches with p2p_node_set_app_state. Applications may initialise their models differently, and a joining node
- * needs the progress that the others have made. PROTOCOL.md: "Start-up" and "Failure and rejoin".
+ * application attaches with p2p_node_set_app_state. Applications may initialise their models differently, and a
+ * joining node needs the progress that the others have made. PROTOCOL.md: "Start-up" and "Failure and rejoin".
  *
  * If the initial points x_0 differ at start-up, each node copies the model of its parent in the spanning tree. A
  * joining node copies the iterate of one neighbour. In both cases it repeats MODEL_REQUEST until it receives a MODEL,

@@ -1,5 +1,5 @@
 /*
- * Spreads the signed peer records (*cards*) of a swarm with dynamic membership, by resending them until each
+ * Spreads the signed peer records of a swarm with dynamic membership, by resending them until each
  * neighbour reports the same digest. A *seat* is a rank that a member can occupy, and its newest record has the
  * highest serial number. See peer_record_exchange.h.
  */
@@ -83,7 +83,7 @@ digest_of(const p2pi_peer_record_exchange *self)
 }
 
 /*
- * Send the digest followed by `cards`, which is empty in an acknowledgement. A failed allocation acts as a lost
+ * Send the digest followed by `records`, which is empty in an acknowledgement. A failed allocation acts as a lost
  * message.
  */
 static void
@@ -142,7 +142,8 @@ p2pi_peer_record_exchange_send(p2pi_peer_record_exchange *self)
 
 /*
  * Merging fails with P2P_EPROTO if a record is forged or damaged. Records are acknowledged only if the digests then
- * match; otherwise p2pi_peer_record_exchange_send replies with this node's records. Acknowledgements are not answered.
+ * match; otherwise p2pi_peer_record_exchange_send replies with this node's records. Acknowledgements are not
+ * answered.
  */
 p2pi_change
 p2pi_peer_record_exchange_take(p2pi_peer_record_exchange *self, const p2pi_node_message *message)

@@ -37,7 +37,10 @@ p2p_status p2pi_peer_record_exchange_admit(p2pi_peer_record_exchange *self, cons
 uint32_t p2pi_peer_record_exchange_next(p2pi_peer_record_exchange *self);
 /** Send the records to the neighbours that have not confirmed them, if a transmission is due. self may be NULL. */
 void p2pi_peer_record_exchange_send(p2pi_peer_record_exchange *self);
-/** Returns the total number of member removals, excluding changes that p2pi_peer_record_exchange_next has yet to return. */
+/**
+ * Returns the total number of member removals, excluding changes that p2pi_peer_record_exchange_next has yet to
+ * return.
+ */
 uint64_t p2pi_peer_record_exchange_removals(const p2pi_peer_record_exchange *self);
 /** Returns true if the current session of neighbour i may have missed a removal. self may be NULL. */
 bool p2pi_peer_record_exchange_lags(p2pi_peer_record_exchange *self, size_t i);

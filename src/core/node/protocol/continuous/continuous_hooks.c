@@ -1,5 +1,5 @@
 /*
- * What continuous mode (a *service*) adds to each round: it tracks row counts, publishes the results of checks, and
+ * What continuous mode adds to each round: it tracks row counts, publishes the results of checks, and
  * restarts the node's session when necessary.
  */
 #include "core/node/protocol/continuous/continuous_hooks.h"

@@ -1,7 +1,7 @@
 /*
- * The work that continuous mode adds to the rounds (continuous_mode.h). Because such a run never ends, it must track changes
- * in the sites' row counts, publish the results of convergence checks as they arrive, and restart the session when
- * progress stalls or the round numbers run out. The hooks do nothing in other runs.
+ * The work that continuous mode adds to the rounds (continuous_mode.h). Because such a run never ends, it must track
+ * changes in the sites' row counts, publish the results of convergence checks as they arrive, and restart the session
+ * when progress stalls or the round numbers run out. The hooks do nothing in other runs.
  */
 #ifndef P2PI_CONTINUOUS_HOOKS_H
 #define P2PI_CONTINUOUS_HOOKS_H

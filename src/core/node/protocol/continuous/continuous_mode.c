@@ -1,5 +1,5 @@
 /*
- * The saved state of continuous mode (a *service*). The swarm goes through start-up once, at its *founding*. Each
+ * The saved state of continuous mode. The swarm goes through start-up once, at its *founding*. Each
  * node saves the agreed values, the pooled columns and the latest converged model, from which it can begin a new
  * incarnation (*session*) on its own. See continuous_mode.h.
  */
@@ -181,8 +181,8 @@ p2pi_continuous_forget(p2pi_machine *self)
 
 /*
  * Make the next session start from x_0, because the saved model may have caused the failure. The digest 0 matches no
- * membership, so p2pi_continuous_model ignores the saved model from now on. For a user-defined problem, a restart that
- * was not caused by a stall also resets the hop counters, which re-arms p2pi_continuous_detect_stall.
+ * membership, so p2pi_continuous_model ignores the saved model from now on. For a user-defined problem, a restart
+ * that was not caused by a stall also resets the hop counters, which re-arms p2pi_continuous_detect_stall.
  */
 void
 p2pi_continuous_doubt_model(p2pi_machine *self)

@@ -1,5 +1,5 @@
 /*
- * Persistent state for continuous mode (a "service" in identifiers). A continuous swarm must survive any restart, but
+ * Persistent state for continuous mode. A continuous swarm must survive any restart, but
  * a normal start-up would need all sites online at once and would pool their column statistics again. PROTOCOL.md:
  * "Failure and rejoin".
  *

@@ -16,7 +16,8 @@ p2p_status p2pi_recording_load(p2pi_machine *self, uint32_t round);
 /** Returns the model to report: the one agreed at the end of the run, if any, and otherwise the local iterate. */
 p2p_view p2pi_recording_point(const p2pi_machine *self);
 /**
- * In continuous mode, publish the result of a new convergence check to the application if it qualifies (continuous_mode.h).
+ * In continuous mode, publish the result of a new convergence check to the application if it qualifies
+ * (continuous_mode.h).
  */
 void p2pi_recording_check(p2pi_machine *self);
 /** Returns true if the newest checkpoint records that the application's gradients are stochastic. */

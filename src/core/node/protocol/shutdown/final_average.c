@@ -1,6 +1,6 @@
 /*
  * Averages the models at the end of a run with noisy gradients, by a *final check* in extra hops. In each of them the
- * nodes exchange empty keep-alive vectors (*beats*), so that failures are detected as in a round.
+ * nodes exchange empty keep-alive vectors, so that failures are detected as in a round.
  * See final_average.h.
  */
 #include "core/node/protocol/shutdown/final_average.h"
