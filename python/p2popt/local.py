@@ -86,10 +86,10 @@ class CoupledProblem:
         self._members.update(budget_shares=pointer("double", np.array(share, float).ravel()), budgets=np.size(share))
         self._members.update(equalities=_count("equalities", equalities))
         self._members.update(copies=ffi.new("p2p_consensus_constraint[]", rows), copy_count=len(rows))
-        for name, member, bound in ("lower", "lo", lower), ("upper", "hi", upper):
+        for name, bound in ("lower", lower), ("upper", upper):
             if bound is not None:
                 full = np.full(dim, bound) if np.ndim(bound) == 0 else self._checked(name, bound).copy()
-                self._members[member] = pointer("double", full)
+                self._members[name] = pointer("double", full)
 
     def _checked(self, name: str, values: ArrayLike) -> np.ndarray:
         array = np.atleast_1d(reals(values, np.float64))

@@ -604,7 +604,7 @@ START_TEST(a_users_problem_is_called)
     ck_assert_double_gt(worst, 0.1);
     state.fail = 1;
     ck_fails(p2p_problem_grad(problem, p2p_view_of(x), NULL, 0, g), P2P_EUSER,
-             "problem \"callback\": the user's grad: the sensor is off");
+             "problem \"callback\": the user's gradient: the sensor is off");
     ck_fails(p2p_problem_hvp(problem, p2p_view_of(x), p2p_view_of(x), g), P2P_ENOTSUP, "offers no Hessian product");
     ck_fails(p2p_problem_check(problem, p2p_view_of(x), 0, &worst), P2P_EINVAL, "step 0: expected a positive number");
     p2p_problem_destroy(&problem);
