@@ -63,8 +63,10 @@ SAMPLE += [950091]
 SAMPLE += [830188, 560103, 560341]
 # A descent attempt follows the ray of an unbounded problem.
 SAMPLE += [FIRST_RAY_SEED + k for k in range(4)]
-# SGD from 0, and from random points that are far away in the units of some entries.
-SAMPLE += [FIRST_SGD_SEED + k for k in (0, 3, 4, 2112, 4137, 4157, 4197, 204089)]
+# SGD, with a faint slope, an oscillating entry, and an entry that is stuck on the wrong side of 0.
+SAMPLE += [FIRST_SGD_SEED + k for k in (0, 3, 4, 24, 1108, 2112)]
+# SGD from random points that are far away in the units of some entries.
+SAMPLE += [FIRST_SGD_SEED + k for k in (4157, 4197)]
 # Programs in extreme units. In the first one, the multipliers can grow until their rounding errors hide the costs.
 SAMPLE += [FIRST_UNITS_SEED + k for k in range(40, 52)]
 # These must be solved. In the first two, half of the first Jacobian vanishes in the rounding errors of the costs. In

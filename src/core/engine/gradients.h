@@ -22,8 +22,10 @@ typedef struct {
     uint8_t *final;
     size_t pending; /* all layers from this index on are final; 0: the gradient is complete */
     p2pi_gradient_guard guard;
-    size_t guarded_rounds; /* length of the run; 0: the guard is off */
-    bool is_guarded;       /* the guard applies to the current gradient, which is that of a minibatch */
+    size_t guarded_rounds;            /* length of the run; 0: the guard is off */
+    bool is_guarded;                  /* the guard applies to the current gradient, which is that of a minibatch */
+    p2pi_gradient_observer *observer; /* NULL: none */
+    void *observer_data;
     bool timed;
     bool unchecked;           /* testing g for finiteness is left to the parts */
     double seconds, asked_at; /* total time in gradients; time at which the pending one was requested */

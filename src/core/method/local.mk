@@ -33,7 +33,6 @@ libinternal_la_SOURCES += \
 	%D%/gossip/gradient_sizes.c %D%/gossip/gradient_sizes.h \
 	%D%/gossip/noisy_acold.c %D%/gossip/noisy_acold.h \
 	%D%/gossip/noisy_step.c %D%/gossip/noisy_step.h \
-	%D%/gossip/variable_units.c %D%/gossip/variable_units.h \
 	%D%/gossip/optimiser_acold.c %D%/gossip/optimiser_acold.h \
 	%D%/gossip/robust.c \
 	%D%/gossip/robust_step.c %D%/gossip/robust_step.h \

@@ -41,4 +41,7 @@ bool p2pi_gradient_guard_may_skip(const p2pi_gradient_guard *self, size_t rounds
 /** Set g to 0 if it is not finite or cannot be trusted yet, and clip it if it is an outlier. */
 void p2pi_gradient_guard_apply(p2pi_gradient_guard *self, p2p_vec g);
 
+/** Receives a minibatch gradient after the guard has been applied. */
+typedef void p2pi_gradient_observer(void *user, p2p_view g);
+
 #endif

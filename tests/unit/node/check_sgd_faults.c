@@ -16,12 +16,11 @@
 #include <stdio.h>
 #include <unistd.h>
 
-enum { NODES = 4, LAST = NODES - 1, RAW_DIM = 3 };
+enum { NODES = 4, LAST = NODES - 1 };
 
 static p2p_swarm *swarm;
 static p2pi_sim_run *run;
-static p2p_node_config saving;                                               /* the members for checkpoints */
-static p2p_status (*problem_of)(void *user, size_t rank, p2p_problem **out); /* NULL: the built-in problem */
+static p2p_node_config saving; /* the members for checkpoints */
 static char log_text[LOG_SIZE];
 
 /* The last reports. */
@@ -29,7 +28,7 @@ static struct {
     p2p_end end;
     uint32_t round, resumed, model; /* model: a digest */
     size_t checked;
-    double objective, x[RAW_DIM]; /* x: the first entries */
+    double objective;
     p2p_verdict verdict;
 } ends[NODES];
 
@@ -43,8 +42,6 @@ on_report(void *user, const p2p_report *r)
     ends[r->rank].round = r->round;
     ends[r->rank].resumed = r->resumed;
     ends[r->rank].model = p2pi_check_digest(r->x);
-    for (size_t k = 0; k < RAW_DIM && k < r->x.dim; k++)
-        ends[r->rank].x[k] = p2p_vec_get(r->x, k);
     ends[r->rank].checked = r->included;
     ends[r->rank].objective = p2p_report_has_scores(r) ? r->objective : NAN;
     ends[r->rank].verdict = *r->verdict;
@@ -70,7 +67,6 @@ clean_up(void)
 {
     close_run();
     saving = (p2p_node_config){ 0 };
-    problem_of = NULL;
 }
 
 static void
@@ -87,7 +83,7 @@ start_with(const char *const *keys)
     config.on_report = on_report;
     config.on_log = on_log;
     log_text[0] = '\0';
-    ck_ok(p2pi_sim_run_new(&run, &config, &links, problem_of, NULL));
+    ck_ok(p2pi_sim_run_new(&run, &config, &links, NULL, NULL));
 }
 
 /* The keys may be NULL. */
@@ -570,87 +566,6 @@ START_TEST(the_final_average_sends_no_whole_model)
 }
 END_TEST
 
-/* ---- a user-defined problem whose variables have very different units */
-
-static const double columns[RAW_DIM] = { 1e6, 1, 1e-6 };
-
-/* Least squares, whose solution is 1.5 / columns[k], the mean of the sites' ranks. */
-static p2p_status
-raw_gradient(void *user, p2p_view x, const size_t *samples, size_t count, p2p_vec g)
-{
-    for (size_t k = 0; k < RAW_DIM; k++) {
-        double residual = columns[k] * p2p_vec_get(x, k) - *(const double *)user;
-
-        for (size_t i = 0; i < count; i++)
-            residual += sin((double)((k + 1) * samples[i])) / (double)count;
-        p2p_vec_set(g, k, columns[k] * residual);
-    }
-    return P2P_OK;
-}
-
-static p2p_status
-raw_problem(void *user, size_t rank, p2p_problem **out)
-{
-    static double ranks[NODES] = { 0, 1, 2, 3 };
-    static const p2p_layer layer = { .name = "x", .rows = RAW_DIM, .cols = 1 };
-    const p2p_problem_definition table = {
-        .size = sizeof table, .layers = &layer, .layer_count = 1, .gradient = raw_gradient, .samples = 1000
-    };
-
-    (void)user;
-    return p2p_problem_new_custom(out, &table, &ranks[rank], P2P_F64);
-}
-
-static void
-start_raw(void)
-{
-    problem_of = raw_problem;
-    start_with((const char *const[]){ "topology=ring", "batch=4", "rounds=300", NULL });
-}
-
-static void
-finish_raw(void)
-{
-    while (p2pi_sim_run_step(run))
-        continue;
-    ck_ok(p2pi_sim_run_status(run));
-    ck_assert_int_eq(ends[0].verdict.outcome, P2P_APPROXIMATE);
-    for (size_t k = 0; k < RAW_DIM; k++)
-        ck_assert_double_eq_tol(columns[k] * ends[0].x[k], 1.5, 0.1);
-}
-
-/* The units travel in every eighth round, so the node returns in each phase of that period. */
-START_TEST(a_returning_node_adopts_the_units)
-{
-    start_raw();
-    run_to(100);
-    p2pi_sim_run_kill(run, LAST);
-    run_to(120 + (uint32_t)_i);
-    ck_ok(p2pi_sim_run_revive(run, LAST));
-    finish_raw();
-}
-END_TEST
-
-START_TEST(a_checkpoint_keeps_the_units)
-{
-    start_raw();
-    finish_raw();
-    const uint32_t whole = ends[0].model;
-
-    saving.checkpoint = ".";
-    start_raw();
-    run_to(100);
-    p2pi_machine_stop(node(0), now());
-    while (p2pi_sim_run_step(run))
-        continue;
-    saving.resume = P2P_RESUME;
-    start_raw();
-    finish_raw();
-    ck_assert_uint_gt(ends[0].resumed, 0);
-    ck_assert_uint_eq(ends[0].model, whole);
-}
-END_TEST
-
 Suite *
 sgd_faults_suite(void)
 {
@@ -672,8 +587,6 @@ sgd_faults_suite(void)
     tcase_add_test(tc, a_node_without_the_mean_has_a_partial_result);
     tcase_add_test(tc, a_stopped_run_resumes_as_if_nothing_had_happened);
     tcase_add_test(tc, a_partial_result_stays_partial_when_it_resumes);
-    tcase_add_loop_test(tc, a_returning_node_adopts_the_units, 0, 8);
-    tcase_add_test(tc, a_checkpoint_keeps_the_units);
     tcase_add_loop_test(tc, a_run_saves_ten_times_by_default, 0, 2);
     suite_add_tcase(suite, tc);
     tc = tcase_create("sgd-waits");

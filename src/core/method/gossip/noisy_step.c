@@ -106,15 +106,7 @@ mix(p2pi_noisy_step *self, const p2p_edge *edges, size_t count)
 static double
 rms_distance_from_origin(const p2pi_noisy_step *self, const p2p_method_context *m)
 {
-    const p2p_view x = p2p_view_of(m->x), origin = p2p_view_of(self->origin);
-    double squares = 0;
-    bool is_scaled = false;
-
-    for (size_t k = 0; self->units != NULL && k < x.dim; k++) {
-        squares += pow((p2p_vec_get(x, k) - p2p_vec_get(origin, k)) / self->units[k], 2);
-        is_scaled |= self->units[k] != 1;
-    }
-    return (is_scaled ? sqrt(squares) : p2p_vec_distance(x, origin)) / sqrt((double)x.dim);
+    return p2p_vec_distance(p2p_view_of(m->x), p2p_view_of(self->origin)) / sqrt((double)m->x.dim);
 }
 
 /*

@@ -29,7 +29,6 @@ typedef struct {
     double rounds;  /* rounds begun by this node */
     double follows; /* 1: the node joined late, so it only follows its neighbours' r */
     p2p_vec origin;
-    const double *units; /* in which r measures each entry; NULL: 1 */
 } p2pi_noisy_step;
 
 p2p_status p2pi_noisy_step_start(p2pi_noisy_step *self, p2p_method_context *m);

@@ -10,11 +10,11 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "kZSgpc!5vaFN4vEsP<6avvm#CNt7*1]AX&?YqHO$"
-    signing-key: "NSpd>gYpSnbc/94nViCkH}ySQy0uwQ-(J%0U$47J"
+    key: "JFClgvEG=MDQM*&7Dcet:[ct6iFPYGz3sGQpJ1?="
+    signing-key: "MqH@ej[.:%NjDZukfwT@3w*}Qq^P$[&)]*+o.jUD"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "GBO^%5<#mNqafcK8tzP7W7?=$NRp]O5ifdm4^<ve"
-    signing-key: "}gz85a*?7nt0jd6B$$}67byPyGH)/hENL2T5mdBY"
+    key: "VBWAq][MbYg9L^MTkK4wugxTU^iXEY/oYu^KucIM"
+    signing-key: "uh[O4ka4m8D/Xx7ihmt/5WJ=(k7XlCqucVW5IUh0"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "!PPDeDgcsVfNWo<Z[X3EF=)%60B/>B^DCG?(XY4}"
-    signing-key: "dz4!@[KB3pnDBs^[A}rS0O4%bS2)Vq9Vi[GG5C}("
+    key: "!1sm}p>MTx(E5HGuegzon8^=<kE9gD?G4wX]psC]"
+    signing-key: ")!RgD@t$TiWCRZ)iJKas<0s8{kd6u<YCLrP&NwNA"

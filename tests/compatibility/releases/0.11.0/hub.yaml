@@ -12,8 +12,8 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "WNg{$@iK2s!FG{5*m*ep5@DFUiAimXUgs#TkX!!X"
-    signing-key: "4!sBGH*^<C?$H%Rg$PR6YUW/Z!v]&HotJZ!)Yue<"
+    key: "s]+<J34:Zt>s8w/TZfXIYtHjZ7q9q6Gp.EWkE^st"
+    signing-key: "^W8-(a$4Y$1ES#qMn?*IsO9{FwOmtO{oxkZJvT$}"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "2tLAC}j9e2!lqGH6{@l1Sl6ip(x>)Fn:^./V?:5t"
-    signing-key: "11I@%Kz/ci)5+0{BMsldD=nCH=SG(rWUu=k3^wvN"
+    key: "acyxZ?AB1w?Bl0$}1*ntduG48nd760O4NBCj2>/p"
+    signing-key: "l*l!au9xR4)+NH(Pb-vFw^LU)CyQDlh#Lt>o8}i^"

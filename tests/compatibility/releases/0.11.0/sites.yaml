@@ -19,11 +19,11 @@ columns: |2
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "avqWc5FHmg]HV4j<#6-pC8K%kmDkY}aP87[MJI<R"
-    signing-key: "UEtz}uR3mYxk7]otXuYU1Dcd$N%(UnUCYL@>0bm@"
+    key: "Xz(.6=7P[Z4y7G!EdB2D6iudUoVtFGu{n]KG9D(."
+    signing-key: "zo@/LgtnXg-::*McB@eWzT}EuRRZtrx=%w-(M:AH"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: ".)WLbdNll8ZfVW+ejbW@@Fzyp@bu*&BSQIXO%M@5"
-    signing-key: "Gu>K9D2z{r4]>!PrevwPVq!16auRww4q:u=2HlZ@"
+    key: "8PXwonbDWy-^-XpNYN^-IMZ#uajj[UT1FkmanTb6"
+    signing-key: "IeZleRs8jR+}/4Ad0!eoL8w1vLG9=N)xV6eZMWmJ"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "iQlx4!l>ND.m5##.V8mvb)[:wozrCP<E:KDC3.aD"
-    signing-key: "5?tl@[<=wYc<03V+GN>60vH65?6epA-StDK7G1R0"
+    key: "E$n3{.YSq7i@7Oe*srV}-^bPL+^PF[/nL(z?+jXh"
+    signing-key: "2F2e0iwnMC8c$#6hZ<A6e0?pwjFrx8u#mCqmcOtN"

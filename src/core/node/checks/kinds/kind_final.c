@@ -17,15 +17,12 @@
 #include "core/node/checks/waves/check_waves.h"
 #include "core/problem/bound.h"
 #include "core/problem/evaluation.h"
-#include "core/problem/noise_units.h"
 
 #include <math.h>
 #include <p2popt/internal/problem_details.h>
 #include <string.h>
 
 enum { AT_START, AT_MEAN, QUESTIONS = AT_MEAN + P2PI_SLOPE_DRAWS };
-
-enum { TOY_DIM_MAX = 16 }; /* too few parameters for a useful neural network */
 
 struct p2pi_final_evaluations {
     p2p_problem *validation;
@@ -79,6 +76,17 @@ p2pi_checker_note_start(p2pi_checker *self, p2p_view x)
     self->final->has_start = true;
 }
 
+/* In the last quarter of a run the steps have nearly decayed, so its gradients show the slope near the result. */
+void
+p2pi_checker_note_gradient(void *checker, p2p_view g)
+{
+    const p2pi_checker *self = checker;
+    const int64_t rounds = self->node->values->rounds;
+
+    if (self->node->round >= rounds - rounds / 4)
+        p2pi_slope_test_note(self->slopes, g);
+}
+
 void
 p2pi_checker_copy_guard(p2pi_checker *self, const p2pi_gradient_guard *guard)
 {
@@ -124,6 +132,7 @@ draw_of(const p2pi_checker *self)
 static bool
 may_be_neural_network(const p2pi_checker *self)
 {
+    enum { TOY_DIM_MAX = 16 }; /* too few parameters for a useful neural network */
     const p2p_problem *problem = self->problem;
     const p2p_view start = p2p_view_of(self->final->start);
     bool is_constant = self->final->has_start;
@@ -132,14 +141,6 @@ may_be_neural_network(const p2pi_checker *self)
         is_constant = p2p_vec_get(start, k) == p2p_vec_get(start, 0);
     return (problem->flags & P2P_PROBLEM_NEURAL_NETWORK) ||
            (!is_constant && (problem->dim > TOY_DIM_MAX || problem->layer_count > 1));
-}
-
-/* Additional draws would take too long in a large network, or in a loop that answers once per hop. */
-static bool
-may_draw_more(const p2pi_checker *self)
-{
-    return !p2pi_check_asks_application(self) &&
-           (self->problem->dim <= P2PI_SMALL_DIM_MAX || !may_be_neural_network(self));
 }
 
 /*
@@ -159,8 +160,9 @@ take_answer(p2pi_checker *self, double value)
     if (wants_gradient(self)) {
         if (self->final->has_guard)
             p2pi_gradient_guard_apply(&self->final->guard, self->work);
+        /* An application-driven loop answers once per hop, so additional draws would take too long. */
         needs_more = p2pi_slope_test_take(self->slopes, self->final->question - AT_MEAN, p2p_view_of(self->work),
-                                          may_draw_more(self));
+                                          !p2pi_check_asks_application(self) && !may_be_neural_network(self));
     }
     self->final->question++;
     self->sums.given_value = NAN;
@@ -334,8 +336,7 @@ conclude(p2pi_checker *self, uint64_t bits, p2pi_judgement *j)
 
         self->scores.of[P2PI_SCORE_STEEPNESS] = (p2pi_score){ p2pi_slope_test_steepness(slopes, sites), 1 };
         self->scores.missed =
-            p2pi_slope_test_missed(slopes, sites, may_be_neural_network(self), p2p_view_of(self->point),
-                                   p2pi_engine_vector(self->engine, P2PI_NOISE_LEVELS));
+            p2pi_slope_test_missed(slopes, sites, may_be_neural_network(self), p2p_view_of(self->point));
         j->result.findings.unsolved = self->scores.missed.count > 0 ? self->scores.missed.at[0] + 1 : 0;
     }
     j->result.nodes = (uint32_t)self->s->contributors;
