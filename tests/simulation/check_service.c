@@ -851,7 +851,7 @@ START_TEST(a_site_of_another_founding_is_quarantined)
 {
     found(2, with_seats);
     restart(SITE_1);
-    machine_of(1)->service.state.agreed[0].values[P2PI_AGREED_L] += 1;
+    machine_of(1)->continuous.state.agreed[0].values[P2PI_AGREED_L] += 1;
     ck_ok(service_run(&sites, 5));
     ck_assert_int_eq(machine_of(1)->node.edges[0].state, P2PI_QUARANTINED);
 }
