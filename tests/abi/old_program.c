@@ -93,7 +93,7 @@ main(int argc, char **argv)
 {
     CHECK(p2p_plugin_load(argv[argc - 1], NULL));
     solve_with("tolerance=1e-9");
-    solve_with("method=dgd:step=0.5 compressor=my-doubles aggregator=my-mean topology=complete rounds=60 "
+    solve_with("method=dqsgd:step=0.5 compressor=my-doubles aggregator=my-mean topology=complete rounds=60 "
                "tolerance=0");
     drive_node();
     return 0;
