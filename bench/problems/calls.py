@@ -125,7 +125,7 @@ def run_swarm(problem, seed):
 
     @ffi.callback("p2p_status(void *, size_t, p2p_problem **)", error=lib.P2P_EUSER)
     def problem_of(_user, rank, out):
-        table = sized("p2p_problem_definition", layers=layer, layer_count=1, grad=gradient, start=start)
+        table = sized("p2p_problem_definition", layers=layer, layer_count=1, gradient=gradient, start=start)
         return lib.p2p_problem_new_custom(out, table, ffi.cast("void *", rank), lib.P2P_F64)
 
     @ffi.callback("void(void *, p2p_report *)")

@@ -109,7 +109,7 @@ def in_c(problem, files=None):
     lower, upper = (pointer("double", np.full(x.size, bound, float)) for bound in (problem.lower, problem.upper))
     spec = ffi.new("char[]", problem.set.encode()) if problem.set else ffi.NULL
     config = sized("p2p_solve_config", dim=x.size, gradient=gradient, lower=lower, upper=upper, set=spec)
-    config.game = problem.game
+    config.kind = lib.P2P_VARIATIONAL_INEQUALITY if problem.game else lib.P2P_MINIMISATION
     if files:
         check(lib.p2p_solve(config, *map(bytes, files), pointer("double", x), verdict))
     else:
