@@ -24,7 +24,7 @@ row() { awk -v run="$1" -v column="$2" '$1 == run && $2 ~ /^[0-9]/ { print $colu
 # readme_agrees RUN NAME: the README's row for NAME has the rounds and bytes of this run.
 # Rounding, and with it the number of rounds, depends on the processor, so they may differ by 20 %.
 readme_agrees() {
-    grep -F "| \`$2\` |" "$SRCDIR/README.md" | head -n 1 |
+    grep -F "| \`$2\` |" "$SRCDIR/README.md" | grep -F "| \`--" | head -n 1 |
         awk -F'|' -v rounds="$(row "$1" 3)" -v sent="$(row "$1" 4)" -v unit="$(row "$1" 5)" '
             function near(a, b) { return (a / b - 1) ^ 2 <= 0.2 ^ 2 }
             { print; agrees = near($(NF - 3), rounds) && near($(NF - 2), unit == "MB" ? sent : sent / 1000) }

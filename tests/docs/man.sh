@@ -48,7 +48,9 @@ result $? "the pages and the sources use no retired word"
 result $? "no table joins two cells"
 
 # The index of man keeps the quotes around an argument of .Nd.
-mkdir man3 && awk -v folder=man3 -f "$man/header-pages.awk" "$man/libp2popt.3" "$SRCDIR"/include/p2popt/*.h >out 2>&1 &&
+mkdir man3 && awk -v folder=man3 -f "$man/header-pages.awk" "$man/libp2popt.3" "$SRCDIR"/include/p2popt/*.h \
+    "$SRCDIR"/include/p2popt/unstable/averager.h "$SRCDIR"/include/p2popt/unstable/invitation.h \
+    "$SRCDIR"/include/p2popt/unstable/method.h "$SRCDIR"/include/p2popt/unstable/oracle.h >out 2>&1 &&
     ! grep '^\.Nd.*"' $pages man3/*.3 >out
 result $? "the summaries for man -k have no quotes"
 
