@@ -1,6 +1,7 @@
 /*
- * Seconds that p2p_node_submit_layer and the swarm key `chunk-size` save on a slow link. Two nodes train over TCP,
- * through a relay that limits the bandwidth. The program sleeps for each layer, as it would wait for an accelerator.
+ * Measures the time saved on a slow link by sending while computing, with p2p_node_submit_layer and the `chunk-size`
+ * setting. Two nodes train over TCP, through a relay that limits the bandwidth. The program sleeps for each layer, as
+ * it would wait for an accelerator.
  */
 #include "../harness/bench.h"
 #include "../tests/fault/relay.h"
