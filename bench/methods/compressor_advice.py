@@ -108,7 +108,7 @@ class Simulator:
                 if process.returncode not in ((0,) if must_succeed else (0, 1)):
                     sys.exit(f"{key}: status {process.returncode}\n{process.stdout}{process.stderr}")
                 reports = map(json.loads, pathlib.Path(output, "run.jsonl").read_text().splitlines())
-                self.runs[key] = [(r["round"], r["bytes_per_node"], r["seconds"], r["value"]) for r in reports]
+                self.runs[key] = [(r["round"], r["bytes_per_node"], r["seconds"], r["objective"]) for r in reports]
             self.cache.write_text(json.dumps(self.runs))
         return [Cost(*report) for report in self.runs[key]]
 

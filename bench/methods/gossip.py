@@ -57,7 +57,7 @@ def simulate(data, method, options, *more, rounds=20000, links=f"latency={LATENC
     command += ["--method", spec(method, options), "--rounds", str(rounds), "--transport", f"sim:{links}"]
     command += ["--optimum", "none", "--report-every", str(rounds), "--quiet", "--json"]
     result = json.loads(subprocess.run(command, capture_output=True, text=True).stdout)
-    if not result["reached"]:
+    if not result["verdict"]["success"]:
         return None
     used = {key: float(value) for key, value in re.findall(r"(step|mu|hops)=([^,]+)", result["parameters"])}
     return Run(

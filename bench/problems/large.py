@@ -137,7 +137,7 @@ class Contest:
         cost, out = measure(self.tool, "run", "--nodes", NODES, *problem, "--json", "-q", *options)
         result = json.loads(out)
         cost.rounds, cost.sent = result["rounds"], result["bytes_per_node"]
-        self.judge(result["method"], result["verdict"]["outcome"], result["value"])
+        self.judge(result["method"], result["verdict"]["outcome"], result["objective"])
         return cost
 
     def as_program(self) -> Cost:

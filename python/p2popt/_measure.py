@@ -8,9 +8,10 @@ from . import _units
 from ._library import ffi
 from ._swarm_run import SwarmRun
 from .errors import Diverged, InvalidArgument
+from .results import refuse_former_field
 
-FIELDS = {name: name for name in ("gap", "accuracy", "validation_value", "validation_accuracy")}
-FIELDS.update(SwarmRun.FIELDS, nominal_bits_per_node="nominal")
+FIELDS = {name: name for name in ("gap", "accuracy", "validation_accuracy")}
+FIELDS.update(SwarmRun.FIELDS, validation_loss="validation_value", nominal_bits_per_node="nominal")
 _GAP_MIN = 1e-13  # a smaller suboptimality is a rounding error
 _MINIMUM_ERROR = 1e-8  # the relative error that a known minimum may have
 _UNITS = {"seconds": _units.TIME, "bits": _units.BITS, "bytes": _units.SIZE}
@@ -35,9 +36,9 @@ class Trial:
     def __init__(self, *arguments: Any) -> None:
         run = _QuietRun(*arguments)
         for row in run.rows:
-            if row["gap"] < -max(_MINIMUM_ERROR * abs(row["value"]), _GAP_MIN):
+            if row["gap"] < -max(_MINIMUM_ERROR * abs(row["objective"]), _GAP_MIN):
                 raise InvalidArgument(
-                    f"value {row['value']:.9g} is below the known minimum {row['value'] - row['gap']:.9g}: "
+                    f"objective {row['objective']:.9g} is below the known minimum {row['objective'] - row['gap']:.9g}: "
                     "the run has another objective, or the minimum is wrong"
                 )
         self.rows, self.diverged = [{**row, "gap": max(row["gap"], _GAP_MIN)} for row in run.rows], run.diverged
@@ -76,6 +77,7 @@ class Measure:
             raise InvalidArgument(f"measure={text!r}: expected FIELD, FIELD tail, or FIELD when FIELD <=|>= NUMBER")
         self.text, (self.field, self._tail, self.trigger, relation, limit) = text, match.groups()
         for field in self.field, self.trigger or self.field:
+            refuse_former_field(field)
             if field not in FIELDS:
                 raise InvalidArgument(f"measure={text!r}: {field} is not a field: expected {', '.join(FIELDS)}")
         self.maximise, self._sign = worst(self.field) == 0, -1 if relation == ">=" else 1
@@ -85,11 +87,11 @@ class Measure:
     @classmethod
     def default(cls, report: dict[str, float], has_batches: bool) -> "Measure":
         """Choose a measure from the reported fields. With minibatches, f - f* may never reach a fixed threshold."""
-        for field in "validation_accuracy", "validation_value":
+        for field in "validation_accuracy", "validation_loss":
             if not math.isnan(report[field]):
                 return cls(field)
         return cls(
-            "value" if math.isnan(report["gap"]) else "gap" if has_batches else "bits_per_node when gap <= 1e-6"
+            "objective" if math.isnan(report["gap"]) else "gap" if has_batches else "bits_per_node when gap <= 1e-6"
         )
 
     def score(self, trial: Trial) -> float:
@@ -124,4 +126,4 @@ class Measure:
         last = trial.rows[-1]
         if self.trigger is not None:
             return self._sign * last[self.trigger]
-        return next((last[field] for field in ("gap", "value") if not math.isnan(last[field])), 0)
+        return next((last[field] for field in ("gap", "objective") if not math.isnan(last[field])), 0)

@@ -16,7 +16,8 @@ class SwarmRun:
     """A complete run on the shards of a p2p_objective. is_byzantine: the flags of p2p_byzantine_nodes."""
 
     # The fields of run.jsonl, and their members in p2p_round_figures.
-    FIELDS = {name: name for name in ("round", "seconds", "nodes", "value", "consensus_distance", "residual")}
+    FIELDS = {name: name for name in ("round", "seconds", "nodes")}
+    FIELDS.update(objective="value", consensus_distance="consensus_distance", optimality="residual")
     FIELDS.update(bits_per_node="bits", bytes_per_node="bytes")
     ON_LOG = log_callback
 

@@ -41,11 +41,11 @@ _COSTS = {
 }
 _QUALITIES = {
     "gap": ("Suboptimality", "log"),
-    "residual": ("Bound on the suboptimality", "log"),
+    "optimality": ("Bound on the suboptimality", "log"),
     "consensus_distance": ("Consensus distance", "log"),
-    "value": ("Loss", "linear"),
+    "objective": ("Loss", "linear"),
     "accuracy": ("Accuracy", "linear"),
-    "validation_value": ("Validation loss", "linear"),
+    "validation_loss": ("Validation loss", "linear"),
     "validation_accuracy": ("Validation accuracy", "linear"),
 }
 _logger = logging.getLogger("p2popt")
@@ -136,7 +136,7 @@ class Comparison:
 
         Args:
             x, y: report fields; see p2popt-results(5). Default: the cost and the quality that the measure names, or
-                else "bits_per_node" and "value".
+                else "bits_per_node" and "objective".
             ax: the axes to draw on. Default: a new figure.
 
         Raises:
@@ -144,7 +144,7 @@ class Comparison:
         """
         from matplotlib import pyplot
 
-        x, y = x or self._field_among(_COSTS, "bits_per_node"), y or self._field_among(_QUALITIES, "value")
+        x, y = x or self._field_among(_COSTS, "bits_per_node"), y or self._field_among(_QUALITIES, "objective")
         if not {x, y} <= FIELDS.keys():
             raise InvalidArgument(f"x={x!r}, y={y!r}: expected fields among {', '.join(FIELDS)}")
         ax = ax or pyplot.subplots(figsize=(6.4, 3.6), layout="constrained")[1]
@@ -271,7 +271,7 @@ def compare(
             contain tuning grids, as in "cold:step={0.1|0.3},gossip={0.5}". If the method spec has no grid, its step
             size is tuned.
         measure: the score, as "FIELD", "FIELD tail" or "FIELD when FIELD <= NUMBER". The default is the validation
-            accuracy or loss if rows are held out, "value" if f* is unknown, "gap" with minibatches, and otherwise
+            accuracy or loss if rows are held out, "objective" if f* is unknown, "gap" with minibatches, and otherwise
             "bits_per_node when gap <= 1e-6".
         rounds: length of each run. Convergence checks are off unless you set `tolerance`.
         candidates: number of parameter combinations that each method tries, where 1 disables tuning. Default: 8 times

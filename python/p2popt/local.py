@@ -25,9 +25,8 @@ class CoupledResult:
     x: np.ndarray  #: this node's variables, of shape (dim,)
     end: str  #: "tolerance", "rounds" or "stopped"
     rounds: int  #: number of completed rounds
-    residual: float  #: residual at the last convergence check, or NaN if there was none
-    nodes: int  #: number of nodes included in that check
-    bits: int  #: payload bits, counted once for all receivers
+    included: int  #: number of nodes included in the last convergence check
+    bits_sent: int  #: payload bits, counted once for all receivers
     verdict: Verdict  #: whether x has converged
     prices: np.ndarray  #: shadow prices: the decrease in total cost per extra unit of each budget
     warm_start: np.ndarray = dataclasses.field(repr=False)  #: the state from which a later run can start
@@ -174,7 +173,7 @@ class _Run:
     def _report(self, _user: Any, r: Any) -> None:
         if r.end:
             verdict = verdict_of(r.verdict, (r.missing[k] for k in range(r.missing_count)))
-            figures = end_name(r.end), r.round, r.optimality, r.included, r.bits_sent, verdict
+            figures = end_name(r.end), r.round, r.included, r.bits_sent, verdict
             figures += array_of(r.prices).copy(), array_of(r.warm_start).copy()
             self._results[r.rank] = CoupledResult(array_of(r.x).copy(), *figures)
 

@@ -11,7 +11,14 @@ if TYPE_CHECKING:
     import matplotlib.axes
     import pandas
 
-_LOGARITHMIC = {"gap": "f - f*", "residual": "bound on f - f*", "consensus_distance": "consensus distance"}
+_LOGARITHMIC = {"gap": "f - f*", "optimality": "bound on f - f*", "consensus_distance": "consensus distance"}
+_FORMER_FIELDS = {"value": "objective", "validation_value": "validation_loss", "residual": "optimality"}
+
+
+def refuse_former_field(name: str) -> None:
+    """Raise InvalidArgument if this is the name that a field of run.jsonl had in release 0.10."""
+    if name in _FORMER_FIELDS:
+        raise InvalidArgument(f"field {name!r}: replaced by {_FORMER_FIELDS[name]}")
 
 
 def frame_of(rows: list[dict[str, Any]], label: str) -> "pandas.DataFrame":
@@ -54,6 +61,7 @@ def _as_frame(run: Any) -> "pandas.DataFrame":
 
 def _column(frame: "pandas.DataFrame", name: str) -> Any:
     if name not in frame:
+        refuse_former_field(name)
         raise InvalidArgument(f"column {name!r}: expected one of {', '.join(frame)}")
     return frame[name].to_numpy()
 
@@ -70,7 +78,7 @@ def plot(
     Args:
         runs: results of `fit`, DataFrames, or paths for `read_run`.
         x: the column for the horizontal axis, such as "round", "bits_per_node" or "seconds".
-        y: the column for the vertical axis. Default: "gap" (f - f*) if all runs report it, otherwise "value".
+        y: the column for the vertical axis. Default: "gap" (f - f*) if all runs report it, otherwise "objective".
         labels: one legend entry per run. Default: the method and the compressor, or the path.
         ax: the axes to draw on. Default: a new figure.
 
@@ -86,7 +94,7 @@ def plot(
         raise InvalidArgument(
             f"{len(runs)} runs and {len(labels)} labels: expected one label per run and at least one run"
         )
-    y = y or ("gap" if all("gap" in frame and (frame["gap"] > 0).any() for frame in frames) else "value")
+    y = y or ("gap" if all("gap" in frame and (frame["gap"] > 0).any() for frame in frames) else "objective")
     ax = ax or pyplot.subplots()[1]
     for frame, label in zip(frames, labels):
         ax.plot(_column(frame, x), _column(frame, y), label=label, marker="o" if len(frame) < 20 else "")

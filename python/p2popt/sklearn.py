@@ -78,7 +78,7 @@ class _LinearModel(BaseEstimator):
         if fit.verdict.outcome == "not converged":
             message = f"after {fit.rounds} rounds, {fit.verdict}: scale the features or increase max_iter"
             warnings.warn(message, ConvergenceWarning, stacklevel=3)
-        self.n_iter_, self.bits_, self.verdict_ = fit.rounds, fit.bits, fit.verdict
+        self.n_iter_, self.bits_, self.verdict_ = fit.rounds, fit.bits_per_node, fit.verdict
         W, b = fit.model.arrays
         return W, b
 

@@ -43,7 +43,7 @@ def test_the_means_of_the_columns_cost_few_rounds_and_keep_the_model(problem):
     y = LABELS[problem](scores)
     raw, centred = (p2popt.fit(rows, y, problem, 4, rounds=1000, tolerance="auto") for rows in (X, X - X.mean(0)))
     assert raw.verdict.outcome == "converged" and raw.rounds <= 2 * centred.rounds
-    assert_allclose(raw.value, centred.value, rtol=2e-8)
+    assert_allclose(raw.objective, centred.objective, rtol=2e-8)
     assert_allclose(raw.model.predict(X), centred.model.predict(X - X.mean(0)), atol=2e-3)
 
 
@@ -54,7 +54,7 @@ def test_the_bound_holds_with_unix_seconds_and_a_constant_column(tolerance):
     X[:, 60] = 2024.1
     fit = p2popt.fit(X, y, "ridge:lambda=1e-3", 4, rounds=500, tolerance=tolerance)
     assert fit.verdict.outcome == "converged" and fit.verdict.measure == "bound"
-    assert fit.value - ridge_optimum(X, y, 1e-3)[1] <= fit.verdict.figure + 1e-12
+    assert fit.objective - ridge_optimum(X, y, 1e-3)[1] <= fit.verdict.figure + 1e-12
 
 
 @pytest.mark.filterwarnings("ignore::p2popt.ToleranceWarning")
@@ -67,7 +67,7 @@ def test_a_huge_mean_excuses_no_error(mean, penalty, dtype):
     X[:, 0] += mean
     problem = f"ridge:lambda={penalty},intercept=1"
     fit = p2popt.fit(X, y, problem, 4, rounds=600, tolerance="auto", dtype=dtype)
-    is_right = fit.value <= ridge_optimum(X, y, penalty)[1] * (1 + 1e-4)
+    is_right = fit.objective <= ridge_optimum(X, y, penalty)[1] * (1 + 1e-4)
     assert is_right or fit.verdict.outcome == "not converged"
 
 
@@ -76,7 +76,7 @@ def test_a_run_without_checks_is_centred_and_begins_at_its_start(method):
     X, y = table()
     solution, least = ridge_optimum(X[:, :20], y, 1e-3)
     fit = p2popt.fit(X[:, :20], y, "ridge:lambda=1e-3", 4, rounds=400, tolerance=0, method=method)
-    assert_allclose(fit.value, least, rtol=1e-8)
+    assert_allclose(fit.objective, least, rtol=1e-8)
     again = p2popt.fit(X[:, :20], y, "ridge:lambda=1e-3", 1, rounds=1, tolerance=0, method=method, start=solution)
     assert_allclose(again.x, solution, rtol=1e-6)
 
@@ -91,7 +91,7 @@ def test_sparse_rows_with_a_year_need_few_rounds():
     X = sparse.hstack([np.c_[area, year], sparse.eye(levels).tocsr()[district]]).tocsr()
     fit = p2popt.fit(X, y, f"ridge:lambda={penalty}", 4, rounds=400, tolerance="auto")
     assert fit.verdict.outcome == "converged"
-    assert_allclose(fit.value, ridge_optimum(X.toarray(), y, penalty)[1], rtol=1e-7)
+    assert_allclose(fit.objective, ridge_optimum(X.toarray(), y, penalty)[1], rtol=1e-7)
 
 
 def test_a_slowly_converging_data_set_gets_restart_cycles():

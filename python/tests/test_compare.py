@@ -42,7 +42,7 @@ def tool(folder, methods, **options):
         dict(shard="shuffled:validation=20%", batch=5),
         dict(shard="by-label", measure="value tail", byzantine="sign-flip@1", tuning_seeds=1),
         dict(measure="round when bytes_per_node >= 1kB", tuning_seeds=1, candidates=2),
-        dict(measure="value when bits_per_node >= 5000", tuning_seeds=1, candidates=2),
+        dict(measure="objective when bits_per_node >= 5000", tuning_seeds=1, candidates=2),
     ],
     ids=str,
 )
@@ -61,8 +61,8 @@ def test_python_and_the_tool_agree(options, tmp_path):
 
 def test_the_settings_of_a_standing_repeat_its_first_score():
     entry = dict(method="ef21", compressor=TopK, topology="star")
-    first = compare([entry], shard="dirichlet", measure="value").standings["ef21 + py-topk"]
-    assert p2popt.fit(X, Y, **first.settings).value == first.scores[0] != first.scores[1]
+    first = compare([entry], shard="dirichlet", measure="objective").standings["ef21 + py-topk"]
+    assert p2popt.fit(X, Y, **first.settings).objective == first.scores[0] != first.scores[1]
 
 
 def test_tuning_passes_over_refused_values_and_divergences():
@@ -86,7 +86,7 @@ def test_an_exception_of_own_code_is_no_lost_trial():
 
 def test_results_that_show_little_have_a_notice(caplog):
     compare(["dgd"], rounds=2, candidates=1)
-    compare(["dgd:step=1e-4"], rounds=2, candidates=1, measure="value")
+    compare(["dgd:step=1e-4"], rounds=2, candidates=1, measure="objective")
     for notice in (
         "no method has a finite median",
         "the results do not depend on the seed",
@@ -117,7 +117,7 @@ def test_the_control_has_its_last_value_within_a_budget():
     def control(measure):
         return compare(["dgd"], rounds=5, candidates=1, measure=measure).standings["no communication"].scores
 
-    assert control("value when round >= 5") == control("value")
+    assert control("objective when round >= 5") == control("objective")
 
 
 def test_the_legend_has_each_label_as_plain_text(tmp_path):
@@ -148,7 +148,8 @@ def test_the_figure_has_the_median_of_the_seeds():
         ([dict(method="cold", shard="by-label")], {}, "no settings that define the problem"),
         (["cold"], dict(measure="loss"), "loss is not a field"),
         (["cold"], dict(measure="round when gap < 1"), "expected FIELD"),
-        (["cold"], dict(measure="validation_value"), "do not report this value"),
+        (["cold"], dict(measure="round when value <= 1"), "field 'value': replaced by objective"),
+        (["cold"], dict(measure="validation_loss"), "do not report this value"),
         (["cold"], dict(seeds=0), "seeds=0: expected an integer from 2"),
         (["cold"], dict(rounds=1e2), "rounds=100.0: expected an integer from 1"),
         (["cold"], dict(measure="round when gap <= 1e-6x"), "limit '1e-6x': expected a number"),

@@ -34,7 +34,7 @@ def test_a_wide_lasso_converges_and_each_gap_is_a_bound(rows, features):
     for tolerance in "auto", 1e-1, 1e-4:
         fit = p2popt.fit(X, y, "lasso:lambda=0.1", 4, rounds=1500, tolerance=tolerance)
         assert (fit.verdict.outcome, fit.verdict.measure) == ("converged", "bound")
-        assert fit.value - least <= fit.verdict.figure + 1e-14
+        assert fit.objective - least <= fit.verdict.figure + 1e-14
         assert fit.verdict.figure <= (1.01e-8 * least if tolerance == "auto" else tolerance)
 
 
@@ -43,7 +43,7 @@ def test_a_lasso_converges_although_rounding_keeps_its_gap_up():
     X[:, 0] = 1.7e9 + 1e6 * X[:, 0]
     fit = p2popt.fit(X, y, "lasso:lambda=0.1", 4, rounds=2000, tolerance="auto")
     assert fit.verdict.outcome == "converged"
-    assert fit.value <= (1 + 1e-8) * minimum(X, y, 0.1)
+    assert fit.objective <= (1 + 1e-8) * minimum(X, y, 0.1)
 
 
 @pytest.mark.filterwarnings("ignore::p2popt.ToleranceWarning")
@@ -56,4 +56,4 @@ def test_an_exact_fit_with_a_weak_penalty_is_no_success():
     X, sparse = random.normal(size=(128, 256)), np.zeros(256)
     sparse[random.choice(256, 12, False)] = random.normal(size=12)
     fit = p2popt.fit(X, X @ sparse, f"lasso:lambda={penalty},intercept=no", 4, rounds=700, tolerance="auto")
-    assert fit.verdict.outcome == "not converged" or fit.value <= 1.01 * penalty * abs(sparse).sum()
+    assert fit.verdict.outcome == "not converged" or fit.objective <= 1.01 * penalty * abs(sparse).sum()

@@ -29,7 +29,7 @@ def test_the_defaults_meet_a_budget_and_leave_a_large_one_unused():
     """The wishes add up to 18. With a budget of 3 * 4, each node gives up 2, whereas 3 * 7 satisfies them all."""
     results = solve_coupled([consumer(wish) for wish in WISHES])
     assert np.allclose([r.x[0] for r in results], WISHES - 2, atol=1e-5)
-    assert all(r.end == "tolerance" and r.residual <= 1e-6 and r.nodes == 3 for r in results)
+    assert all(r.end == "tolerance" and r.verdict.optimality <= 1e-6 and r.included == 3 for r in results)
     results = solve_coupled([consumer(wish, share=[7]) for wish in WISHES], transport="inproc", tolerance="auto")
     assert np.allclose([r.x[0] for r in results], WISHES, rtol=1e-10)
     assert solve_coupled([consumer(9)])[0].x == pytest.approx(4, rel=1e-5)

@@ -98,7 +98,8 @@ def test_the_tool_applies_the_model_of_solve(problem):
     assert_array_equal(p2popt.load_model("fit.json").scores(X), fit.model.scores(X))
     with open("fit.json") as file:
         stored = json.load(file)
-    assert (stored["f"], stored["rounds"], stored["reached"], len(stored["sites"])) == (fit.value, 20, None, 3)
+    assert (stored["objective"], stored["rounds"], len(stored["sites"])) == (fit.objective, 20, 3)
+    assert (stored["format"], stored["verdict"]["outcome"]) == ("p2popt model 2", "unchecked")
 
 
 FRAME = pandas.DataFrame({"âge, years": X[:, 0], 7: X[:, 1].astype(np.float32), "smoker": X[:, 2] > 0})

@@ -76,7 +76,7 @@ def test_a_compressor_has_the_iterates_of_the_built_in_one_and_its_own_bytes(met
     """Each of the 40 rounds sends 3 entries, with an 8-bit index and a 64-bit value."""
     mine, built_in = solve(method, compressor=TopK), solve(f"cold:{GAINS}", compressor="topk:k=3")
     np.testing.assert_allclose(mine.x, built_in.x, atol=1e-12)
-    assert mine.bits == 40 * 3 * (8 + 64) != built_in.bits
+    assert mine.bits_per_node == 40 * 3 * (8 + 64) != built_in.bits_per_node
 
 
 def test_a_random_compressor_sends_no_indices_and_survives_failures():
@@ -118,7 +118,7 @@ def test_an_invalid_message_counts_against_its_sender():
     fit = solve(
         "robust-choco:step=0.3", compressor=TopK, topology="complete", max_byzantine=1, byzantine="garbage-bytes@1"
     )
-    assert fit.value < 0.6
+    assert fit.objective < 0.6
 
 
 @pytest.mark.filterwarnings("ignore:overflow", "ignore:the aggregator almost entirely excluded")

@@ -63,7 +63,7 @@ def solve(method, **settings):
 
 
 def assert_equal_runs(mine, built_in):
-    for field in "round", "nodes", "bits_per_node", "value", "consensus_distance":
+    for field in "round", "nodes", "bits_per_node", "objective", "consensus_distance":
         found, expected = ([row[field] for row in fit._rows] for fit in (mine, built_in))
         np.testing.assert_allclose(found, expected, rtol=1e-9, atol=1e-13, err_msg=field)
     np.testing.assert_allclose(mine.x, built_in.x, rtol=0, atol=1e-12)
@@ -273,7 +273,7 @@ def test_a_node_may_stay_silent():
     async def lazy(self, node):
         await self.W.send(self.x if node.round % 4 == 0 else None)
 
-    assert solve(redefine(lazy, start), rounds=8).bits == 2 * 8 * (1 + 8 * 10)
+    assert solve(redefine(lazy, start), rounds=8).bits_per_node == 2 * 8 * (1 + 8 * 10)
 
 
 # ---- options and names

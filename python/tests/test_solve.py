@@ -25,7 +25,7 @@ def ridge(x):
 
 def test_a_result_prints_its_bits_with_a_unit():
     result = p2popt.fit(X, Y, problem=RIDGE, nodes=3, method="gd", rounds=20, tolerance=0)
-    assert repr(result).endswith(f"{result.bits / 1000:.3g} kbit, unchecked>")
+    assert repr(result).endswith(f"{result.bits_per_node / 1000:.3g} kbit, unchecked>")
 
 
 @pytest.mark.parametrize(
@@ -131,7 +131,7 @@ def test_the_frame_equals_that_of_the_tool(tmp_path, settings):
     options = [f"--{key}={value}".replace("--byzantine", "--attack") for key, value in settings.items()]
     subprocess.run(command + options, cwd=tmp_path, check=True)
     fit, theirs = p2popt.fit(X, Y, **settings), p2popt.read_run(tmp_path)
-    columns = ["round", "value", "gap", "consensus_distance", "bits_per_node"]
+    columns = ["round", "objective", "gap", "consensus_distance", "bits_per_node"]
     assert_allclose(fit.frame()[columns], theirs[columns], atol=1e-11)
     axes = p2popt.plot(fit, tmp_path, x="bits_per_node")
     assert axes.get_yscale() == "log" and len(axes.lines) == 2
@@ -146,7 +146,7 @@ def test_the_optimum_is_that_of_the_tool_without_strong_convexity(tmp_path):
     command = [os.environ["P2POPT"], "reference", "--nodes=4", "--problem=lasso:lambda=0.01,intercept=no", "--json"]
     tool = json.loads(subprocess.check_output(command + ["--data=npy:label=first:rows.npy"], cwd=tmp_path))
     fit = p2popt.fit(wide, y, "lasso:lambda=0.01,intercept=no", nodes=4, rounds=2, tolerance=0)
-    assert fit.optimum == pytest.approx(tool["value"], rel=1e-12)
+    assert fit.optimum == pytest.approx(tool["objective"], rel=1e-12)
     assert fit.optimum == pytest.approx(0.469052108013, rel=1e-9) and fit.gap > 0
 
 

@@ -3,14 +3,14 @@
 import { byId, bytes, count, duration, element, known, percent, real, setText, short } from './format.js';
 
 const CHARTS = [
-  { id: 'gap', series: { gap: 'measured', residual: 'bound' }, format: real, logarithmic: true },
-  { id: 'loss', title: 'Loss', series: { value: 'training', validation_value: 'validation' }, format: real },
+  { id: 'gap', series: { gap: 'measured', optimality: 'bound' }, format: real, logarithmic: true },
+  { id: 'loss', title: 'Loss', series: { objective: 'training', validation_loss: 'validation' }, format: real },
   { id: 'accuracy', title: 'Accuracy', series: { accuracy: 'training', validation_accuracy: 'validation' },
     format: percent, tick: x => `${Number((100 * x).toFixed(2))} %` },
   { id: 'consensus', title: 'Consensus distance', series: { consensus_distance: 'distance' }, format: real, logarithmic: true },
   { id: 'bytes', title: 'Bytes sent', series: { bytes_per_node: 'per node' }, format: bytes, tick: bytes, filled: true },
 ];
-const TITLES = { residual: 'Bound on the suboptimality', validation_value: 'Validation loss', validation_accuracy: 'Validation accuracy' };
+const TITLES = { optimality: 'Bound on the suboptimality', validation_loss: 'Validation loss', validation_accuracy: 'Validation accuracy' };
 const AXES = {
   round: { tick: short, place: n => `round ${count(n)}` },
   seconds: { tick: s => `${short(s)} s`, place: s => `after ${duration(s)}` },

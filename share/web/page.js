@@ -69,14 +69,14 @@ function begin(about) {
 }
 
 function take(event) {
-  const withBytes = point => ({ bytes_per_node: point?.bytes_out, ...point });
+  const asRunPoint = point => ({ bytes_per_node: point?.bytes_sent, objective: point?.local_objective, ...point });
   const allEnded = ['tolerance', 'rounds', 'stopped'].includes(event.end) && endsTogether(run.about);
 
   run.end = event.end;
   run.shares = event.shares;
-  run.latest = withBytes(event.latest);
-  run.points.push(...event.points.map(withBytes));
-  run.marks = event.marks.map(mark => ({ ...mark, point: withBytes(mark.point) }));
+  run.latest = asRunPoint(event.latest);
+  run.points.push(...event.points.map(asRunPoint));
+  run.marks = event.marks.map(mark => ({ ...mark, point: asRunPoint(mark.point) }));
   run.nodes = event.nodes.map(node => allEnded && node.state === 'running' ? { ...node, state: 'ended' } : node);
   run.edges = event.edges.map(([i, j, state, forth, back, why]) =>
     ({ i, j, state: allEnded && state === 'live' ? 'gone' : state, forth, back, why }));

@@ -32,8 +32,8 @@ export function showFigures({ about, nodes, latest: p }) {
 
   byId('figures').replaceChildren(...[
     ['round', 'Round', count(round), about.rounds === 'auto' ? '' : `of ${count(Number(about.rounds))}`],
-    known(p.gap) ? ['gap', gapName(about), real(p.gap), goal] : known(p.residual) && ['bound', 'Bound', real(p.residual), goal],
-    ['loss', 'Loss', real(p.value), held(p.validation_value, real)],
+    known(p.gap) ? ['gap', gapName(about), real(p.gap), goal] : known(p.optimality) && ['bound', 'Bound', real(p.optimality), goal],
+    ['loss', 'Loss', real(p.objective), held(p.validation_loss, real)],
     known(p.accuracy) && ['accuracy', 'Accuracy', percent(p.accuracy), held(p.validation_accuracy, percent)],
     ['bytes', 'Sent', bytes(p.bytes_per_node), about.command === 'node' ? 'by this node' : 'per node'],
     ['seconds', 'Time', duration(p.seconds), isSimulated(about) ? 'simulated' : 'elapsed'],

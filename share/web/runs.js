@@ -3,7 +3,7 @@ import { showCurves } from './curves.js';
 import { byId, bytes, count, duration, element, known, percent, plural, real, setText } from './format.js';
 
 const COLUMNS = [
-  ['round', 'Rounds', count], ['gap', 'Suboptimality', real], ['value', 'Loss', real], ['accuracy', 'Accuracy', percent],
+  ['round', 'Rounds', count], ['gap', 'Suboptimality', real], ['objective', 'Loss', real], ['accuracy', 'Accuracy', percent],
   ['bytes_per_node', 'Sent per node', bytes], ['seconds', 'Time', duration],
 ];
 const TONES = 7, NAME_MAX = 16;

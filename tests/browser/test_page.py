@@ -84,11 +84,12 @@ class Page:
             assert self.overlaps() == []
 
     def check_curves(self, line):
-        for key in "gap", "value", "validation_value", "accuracy", "validation_accuracy", "consensus_distance":
+        line = {key.removeprefix("local_"): value for key, value in line.items()}
+        for key in "gap", "objective", "validation_loss", "accuracy", "validation_accuracy", "consensus_distance":
             if key in line:
                 assert self.number(f".readings .{key}") == pytest.approx(line[key], rel=0.005, abs=0), key
         assert self.number(".bytes_per_node") == pytest.approx(
-            line.get("bytes_per_node") or line["bytes_out"], rel=0.005
+            line.get("bytes_per_node") or line["bytes_sent"], rel=0.005
         )
 
 
@@ -150,7 +151,7 @@ def test_the_button_stops_a_run_and_the_numbers_are_those_of_its_file(start, pag
     assert run.wait(TIMEOUT) == 0
     last = lines_of("out/run.jsonl")[-1]
     assert page.number("#round") == last["round"]
-    for name, key in {"gap": "gap", "loss": "value", "accuracy": "accuracy", "bytes": "bytes_per_node"}.items():
+    for name, key in {"gap": "gap", "loss": "objective", "accuracy": "accuracy", "bytes": "bytes_per_node"}.items():
         assert page.number(f"#{name}") == pytest.approx(last[key], rel=0.005, abs=0)
     page.check_curves(last)
     assert page.number("#parts .gradient + td") > 0 and page.number("#parts .encoding + td") > 0
@@ -183,7 +184,7 @@ def test_controls_select_points_and_nodes(start, page):
     lines = lines_of("out/run.jsonl")
     page.check_layout("3")
     ticks = [float(text) for text in page.texts("#chart-loss .dygraph-axis-label-y")]
-    assert all(min(ticks) <= line[key] <= max(ticks) for line in lines for key in ("value", "validation_value"))
+    assert all(min(ticks) <= line[key] <= max(ticks) for line in lines for key in ("objective", "validation_loss"))
     # A round takes one latency, and each node divides its bytes between two edges.
     rate = (
         8 * (lines[-1]["bytes_per_node"] - lines[0]["bytes_per_node"]) / (lines[-1]["seconds"] - lines[0]["seconds"])
@@ -277,7 +278,7 @@ def test_finished_runs_are_overlaid(start, page):
     page.check_layout("finished")
     for i, run in enumerate(lines):
         assert page.number(f".run:nth-child({i + 1}) .round") == run[-1]["round"]
-        assert page.number(f"#chart-value .run{i} b") == pytest.approx(run[-1]["value"], rel=0.005)
+        assert page.number(f"#chart-objective .run{i} b") == pytest.approx(run[-1]["objective"], rel=0.005)
     page.element("#chart-gap .frame").send_keys(Keys.HOME, Keys.RIGHT, Keys.RIGHT)
     place = int(page.texts("#chart-gap .note")[0].split()[1])
     for i, run in enumerate(lines):
@@ -294,10 +295,12 @@ def test_extreme_numbers_do_not_stop_the_page(start, page, losses):
         start(f"run --nodes 2 --rounds 2 --report-every 1 --tolerance 0 --transport sim {HEART}").wait(TIMEOUT) == 0
     )
     points = lines_of("out/run.jsonl")
-    forged = [{**point, "value": losses[i % 2], "validation_value": losses[i % 2]} for i, point in enumerate(points)]
+    forged = [
+        {**point, "objective": losses[i % 2], "validation_loss": losses[i % 2]} for i, point in enumerate(points)
+    ]
     Path("out/run.jsonl").write_text("".join(json.dumps(point) + "\n" for point in forged))
     page.open(start("plot --web out"), "1 run")
-    for chart in "value", "bytes_per_node":
+    for chart in "objective", "bytes_per_node":
         assert page.texts(f"#chart-{chart} .dygraph-axis-label-y")
 
 
@@ -320,7 +323,7 @@ def test_a_node_shows_the_swarm_and_stops_by_keyboard(node, page):
     last = lines_of("out/node-0.jsonl")[-1]
     assert page.number("#round") == last["round"]
     page.check_curves(last)
-    assert f"validation loss {last['validation_value']:.3g}" in nodes[0].output()
+    assert f"validation loss {last['validation_loss']:.3g}" in nodes[0].output()
     assert all(
         line["absent"] == 0 for line in lines_of("out/node-0.jsonl")[:-1]
     ), "enquiries must not disturb the edges"

@@ -90,5 +90,5 @@ def test_only_a_terminal_waits_for_a_browser(start):
 def test_the_metrics_have_accuracy_and_validation_loss(node):
     first, _, _ = node(0, "--metrics-listen 0"), node(1), node(2)
     url = first.find(r"metrics at (\S+)\s")[1]
-    pattern = rb"(?m)^p2popt_(accuracy|validation_value|validation_accuracy) 0\.\d"
+    pattern = rb"(?m)^p2popt_(accuracy|validation_loss|validation_accuracy) 0\.\d"
     wait_for(lambda: len(re.findall(pattern, request(url, "GET", "/metrics").read())) == 3)

@@ -104,6 +104,11 @@ class Problem:
         return summary, None if summary.get("error") or summary["rounds"] == 0 else np.load("out/solution.npy")
 
 
+def has_reached(summary):
+    """Whether the stopping criterion ended the run, even if the result lacks a node."""
+    return summary.get("end") == "tolerance" and summary["verdict"]["outcome"] != "not converged"
+
+
 def judge(problem, summary, x):
     """Return the outcome, which begins with "!" for a defect, and a line of details."""
     if x is None and summary.get("end") == "stopped" and problem.faults >= problem.nodes:
@@ -115,7 +120,7 @@ def judge(problem, summary, x):
     noise = 1e-17 * (abs(float(problem.value(problem.optimum))) + problem.first_gap)
     if not gap <= problem.first_gap + noise:
         return "! diverged", details
-    if not summary["reached"]:
+    if not has_reached(summary):
         return "not converged", details
     if verdict["figure"] is None:
         return "! converged without an optimality measure", details
@@ -126,13 +131,11 @@ def judge(problem, summary, x):
 def losses(problem, seed, ours, rival):
     """Returns the measures in which the rival is better. It gets the rounds in which it can still win."""
     most = (
-        max(ours["virtual_rounds_seconds"] / LATENCY, ours["bytes_per_node"] / FRAME)
-        if ours.get("reached")
-        else ROUNDS
+        max(ours["virtual_rounds_seconds"] / LATENCY, ours["bytes_per_node"] / FRAME) if has_reached(ours) else ROUNDS
     )
     theirs = problem.solve(rival, seed, int(most) + 1)[0]
-    measures = {"seconds": "virtual_rounds_seconds", "bytes": "bytes_per_node"} if theirs.get("reached") else {}
-    return [name for name, key in measures.items() if not ours.get("reached") or ours[key] > theirs[key]]
+    measures = {"seconds": "virtual_rounds_seconds", "bytes": "bytes_per_node"} if has_reached(theirs) else {}
+    return [name for name, key in measures.items() if not has_reached(ours) or ours[key] > theirs[key]]
 
 
 def has_all_sites():

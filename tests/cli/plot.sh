@@ -17,7 +17,7 @@ heart="--nodes 3 --transport sim --data sample:heart --shard shuffled:validation
 
 during_the_run() {
     said run.err "  accuracy " "  validation loss " || return 1
-    for key in accuracy validation_value validation_accuracy; do
+    for key in accuracy validation_loss validation_accuracy; do
         is "$(json $key <run/run.jsonl | grep -c '^0\.')" 10 "lines with $key" &&
             is "$(json $key <run/run.jsonl | tail -n 1)" "$(json $key <run.json)" "last $key" || return 1
     done
@@ -26,7 +26,7 @@ check "the progress line and run.jsonl have accuracy and validation loss" during
 
 of_a_run() {
     plot run --y validation-loss &&
-        is "$(series 0 | cut -d ' ' -f 1,2)" "$(json validation_value <run/run.jsonl | awk '{ printf "%d %.9g\n", 4 * NR, $1 }')" data
+        is "$(series 0 | cut -d ' ' -f 1,2)" "$(json validation_loss <run/run.jsonl | awk '{ printf "%d %.9g\n", 4 * NR, $1 }')" data
 }
 check "the curve of a run has each line of run.jsonl" of_a_run
 formats() {
@@ -97,6 +97,7 @@ check "compressors form a curve for each family" of_compressors
 
 sed '3s/}//' run/run.jsonl >cut.jsonl
 check "a damaged line" refuses "cut.jsonl:3: expected a line of run.jsonl" cut.jsonl
+check "the former name of a field" refuses '--y: field "value": replaced by objective' run --y value
 check "a missing quantity" refuses '--y bound: "run" has no such values: expected gap, loss' run --y bound
 check "a simulation without time" refuses "all times are 0" run --x seconds
 check "runs together with compressors" refuses "no common quantity" run compared

@@ -100,6 +100,12 @@ def draw_run(draw):
     return [str(word) for key, value in options.items() for word in (f"--{key}", value)], model
 
 
+def given_tolerance(options):
+    """Return the numeric tolerance among the options, or None."""
+    word = dict(zip(options[::2], options[1::2])).get("--tolerance", "auto")
+    return None if word == "auto" else float(word)
+
+
 def judge(options, model):
     """Return the outcome. A defect begins with "!"."""
     command = [os.environ["P2POPT"], "run", "--quiet", "--json", "--force", "--output", "out", *options]
@@ -109,29 +115,30 @@ def judge(options, model):
     run = json.loads(done.stdout)
     if "error" in run or run["nodes_lost"] or run["failed_sites"] or "absent" in done.stderr:
         return f"! {run.get('error', 'a node was dropped')}"
-    gap, rounding = run["gap"] or 0, 1e-14 * (1 + abs(run["value"] or 0))
+    optimality, tolerance = run["verdict"]["optimality"], given_tolerance(options)
+    gap, rounding = run["gap"] or 0, 1e-14 * (1 + abs(run["objective"] or 0))
     if model:
         gap = model.value(np.load("out/solution.npy").ravel()) - model.minimum()
     if run["verdict"]["measure"] == "residual" and run["end"] == "tolerance":
-        is_small = run["measure"] != "suboptimality" or gap <= (1e-3 if run["dtype"] == "f32" else 1e-10) * (
-            1 + abs(run["value"])
+        is_small = run["gap_measure"] != "suboptimality" or gap <= (1e-3 if run["dtype"] == "f32" else 1e-10) * (
+            1 + abs(run["objective"])
         )
-        return "small residual" if is_small else f"! the error is {gap:.3g}, and the residual {run['residual']:.3g}"
-    if run["reached"] and run["tolerance"] and gap > run["tolerance"] + rounding:
-        return f"! false reached: the error is {gap:.3g}"
+        return "small residual" if is_small else f"! the error is {gap:.3g}, and the residual {optimality:.3g}"
+    if run["verdict"]["success"] and tolerance and gap > tolerance + rounding:
+        return f"! false success: the error is {gap:.3g}"
     if run["end"] == "tolerance":
-        precision = (1e-3 if run["dtype"] == "f32" else 1e-10) * (1 + abs(run["value"] or 0))
+        precision = (1e-3 if run["dtype"] == "f32" else 1e-10) * (1 + abs(run["objective"] or 0))
         if not run["problem"].startswith(("least-squares", "quadratic", "consensus")):  # it has a penalty
-            precision = max(precision, 1e-8 * abs(run["value"] or 0))
-        if gap > run["residual"] + rounding or (not run["tolerance"] and run["residual"] > precision):
-            return f"! the error is {gap:.3g}, and the bound {run['residual']:.3g}"
-        return "reached" if run["tolerance"] else "automatic goal"
+            precision = max(precision, 1e-8 * abs(run["objective"] or 0))
+        if gap > optimality + rounding or (not tolerance and optimality > precision):
+            return f"! the error is {gap:.3g}, and the bound {optimality:.3g}"
+        return "reached" if tolerance else "automatic goal"
     with open("out/run.jsonl") as lines:
         early = [json.loads(line)["gap"] or 0 for line in lines][:3]
     if gap > 10 * max(early) + 1e-4:
         return f"! the error has grown from {max(early):.3g} to {gap:.3g}"
-    if "--rounds" not in options and run["residual"] is not None:
-        return f"! the default end was not found: bound {run['residual']:.3g}"
+    if "--rounds" not in options and optimality is not None:
+        return f"! the default end was not found: bound {optimality:.3g}"
     return "limit of rounds"
 
 

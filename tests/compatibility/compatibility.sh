@@ -80,6 +80,13 @@ reads_keys() {
 
 predicts() { "$P2POPT" predict --model model.json table.csv >found && agree predictions.csv found; }
 
+# A single tiny step leaves the predictions of the initial point unchanged.
+warm_starts() {
+    "$P2POPT" run table.csv --label ill --nodes 1 --transport sim --method gd:step=1e-12 --rounds 1 --tolerance 0 \
+        --warm-start model.json --output warm &&
+        "$P2POPT" predict --model warm/model.json table.csv >found && agree predictions.csv found
+}
+
 version=$("$P2POPT" --version | cut -d ' ' -f 2)
 for folder in "$releases"/*; do
     release=${folder##*/}
@@ -99,5 +106,6 @@ for folder in "$releases"/*; do
     done
     check "$release: the keys are read" reads_keys
     check "$release: model.json gives the recorded predictions" predicts
+    check "$release: model.json serves as a warm start" warm_starts
 done
 plan

@@ -153,7 +153,7 @@ below() { awk "BEGIN { exit !($1 < $2) }" || echo "expected $1 below $2"; }
 member() { sed "s/.*\"$1\":\([^,}]*\).*/\1/" measured; }
 costs() { # RUN ROUNDS KB [SECONDS]: the run has converged at this cost
     tail -n 1 "$1/run.jsonl" >measured
-    below "$(member gap)" "1e-8 * $(member value)"
+    below "$(member gap)" "1e-8 * $(member objective)"
     near "$(member round)" "$2" 1.3
     near "$(member bytes_per_node) / 1000" "$3" 1.3
     [ $# = 3 ] || near "$(member seconds)" "$4" 1.3
@@ -196,7 +196,7 @@ result $? "p2popt-compressors(7) has the lengths of the messages"
     below "$(final exact cold gap)" "$(final exact dgd gap) / 100"
     below "$(final robust 1_sign-flip gap)" "$(final robust 1_drift gap)"
     below "$(final robust 1_drift gap)" "$(final robust 0_drift gap) / 2"
-    near "$(final robust 0_sign-flip value)" "log(2)" 1.01
+    near "$(final robust 0_sign-flip objective)" "log(2)" 1.01
 } >out 2>&1
 [ ! -s out ]
 result $? "the experiments of p2popt-tutorial(7) end as its text says"

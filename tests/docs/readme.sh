@@ -27,7 +27,7 @@ check "the examples run" runs
 check "the plants meet by invitation" grep -E '^Status +converged' home/invited
 check "they can do so a second time" grep -E '^Status +converged' home/again
 # nodes_converge PREFIX LAST-RANK
-nodes_converge() { for i in $(seq 0 "$2"); do said "home/$1$i/model.json" '"reached": true' || return; done; }
+nodes_converge() { for i in $(seq 0 "$2"); do is "$(outcome_in "home/$1$i/model.json")" converged outcome || return; done; }
 check "the four nodes of the first example converge" nodes_converge myswarm/result- 3
 check "the nodes with their own files converge" nodes_converge sites/swarm/result- 2
 check "each of them has read its own file" is "$(json sites <home/sites/swarm/result-0/model.json | json rows | xargs)" "277 207 131" rows
@@ -43,7 +43,7 @@ takes_about() {
 }
 check "the matrix game takes about 100 rounds with the Newton restart" takes_about 100 home/with-newton
 check "it takes about 3,100 without" takes_about 3100 home/without-newton
-check "the short form ends with a model" said home/machines-model/model.json '"reached": true'
+check "the short form ends with a model" is "$(outcome_in home/machines-model/model.json)" converged outcome
 
 cd home/examples/plants || exit 99
 ulm=ulm/machines-model
@@ -61,7 +61,7 @@ agrees() {
 check "coefficients, probabilities, accuracy and AUC agree with statsmodels to 1e-6" agrees
 described() {
     is "$(model sites | json rows | xargs)" "277 207 131" rows && is "$(model classes)" '["no","yes"]' classes &&
-        is "$(model reached) $(model failed_sites) $(model f_is_estimate)" "true [] false" run &&
+        is "$(outcome_in $ulm/model.json) $(model failed_sites) $(model objective_is_estimate)" "converged [] false" run &&
         is "$(model warnings)" "[]" warnings
 }
 shows_the_table() {

@@ -74,7 +74,7 @@ class Swarm:
 
         def counted():
             status = json.loads(subprocess.check_output([P2POPT, "status", "--json", self.control]))
-            return status["neighbours"][neighbour]["bad_messages"]
+            return status["neighbours"][neighbour]["invalid_messages"]
 
         wait_until(lambda: counted() >= count, "the invalid messages are counted")
         assert counted() == count

@@ -95,3 +95,5 @@ said() {
 is() { [ "$1" = "$2" ] || { echo "$3: \"$1\", expected \"$2\""; return 1; }; }
 # json KEY: print this member of the JSON object on standard input.
 json() { "$BUILDDIR/json_value" "$1"; }
+# outcome_in FILE: print the outcome of a model.json, or of the output of --json.
+outcome_in() { json verdict <"$1" | json outcome; }

@@ -4,6 +4,8 @@
 
 #include <jansson.h>
 #include <math.h>
+#include <stdbool.h>
+#include <string.h>
 
 static const double rounding = 1e-12;
 
@@ -16,12 +18,23 @@ number_of(const json_t *object, const char *key)
     return json_is_number(member) ? json_number_value(member) : NAN;
 }
 
+static bool
+has_text(const json_t *object, const char *key, const char *expected)
+{
+    const char *text = json_string_value(json_object_get(object, key));
+
+    return text != NULL && strcmp(text, expected) == 0;
+}
+
 static p2p_status
 check_numbers(const json_t *model, const site_table *const *named, size_t count)
 {
-    const double f = number_of(model, "f"), bound = number_of(model, "bound");
-    const double tolerance = number_of(model, "tolerance");
-    const int reached = json_is_true(json_object_get(model, "reached"));
+    const json_t *verdict = json_object_get(model, "verdict");
+    /* In continuous mode, each model comes from a check that has succeeded. */
+    const bool reached = has_text(model, "end", "tolerance") || json_object_get(model, "check") != NULL;
+    const bool has_bound = reached && has_text(verdict, "measure", "suboptimality-bound");
+    const double f = number_of(model, "objective"), bound = has_bound ? number_of(verdict, "optimality") : NAN;
+    const double tolerance = number_of(verdict, "tolerance");
     double x[FEATURES], value, gap;
 
     for (size_t k = 0; k < FEATURES; k++)
@@ -29,11 +42,11 @@ check_numbers(const json_t *model, const site_table *const *named, size_t count)
             return p2p_fail(P2P_EPROTO, "\"%s\" has no coefficient", feature_names[k]);
     value = tables_value(named, count, x);
     gap = value - tables_minimum(named, count);
-    if (reached && (gap > tolerance + rounding || bound > tolerance || isnan(f)))
-        return p2p_fail(P2P_EPROTO, "\"reached\" is true with f = %g, f - f* = %g and the bound %g", f, gap, bound);
+    if (reached && (!(gap <= tolerance + rounding) || bound > tolerance || isnan(f)))
+        return p2p_fail(P2P_EPROTO, "the run has converged with f = %g, f - f* = %g and the bound %g", f, gap, bound);
     if (gap > bound + rounding)
         return p2p_fail(P2P_EPROTO, "the bound is %g, but f - f* is %g for the %zu named sites", bound, gap, count);
-    if (fabs(f - value) > rounding * value && !json_is_true(json_object_get(model, "f_is_estimate")))
+    if (fabs(f - value) > rounding * value && !json_is_true(json_object_get(model, "objective_is_estimate")))
         return p2p_fail(P2P_EPROTO, "f is %.15g, expected %.15g for the %zu named sites", f, value, count);
     return P2P_OK;
 }

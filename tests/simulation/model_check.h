@@ -5,7 +5,7 @@
 #include "site_tables.h"
 
 /**
- * Compare f, the bound and "reached" of a file with the independent solver.
+ * Compare the objective and the verdict of a file with the independent solver.
  *
  * @param tables one for each of `count` sites.
  * @return P2P_OK; P2P_EPROTO with the number that is false; P2P_EIO.

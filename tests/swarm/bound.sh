@@ -30,7 +30,7 @@ draw() {
 }
 
 # holds SEED [TOLERANCE]: a run that claims convergence must have f - f* <= bound <= tolerance, where the bound is its
-# "residual". A run that reports a missed tolerance passes too. The file "reached" gets a line for each success.
+# optimality measure. A run that reports a missed tolerance passes too. The file "reached" gets a line for each success.
 holds() {
     given=${2-}
     set -- $(draw "$1")
@@ -38,13 +38,13 @@ holds() {
     task="--nodes $1 --problem $2 --data t.svm --shard contiguous --json" tolerance=${given:-$3}
     shift 3
     "$P2POPT" run $task "$@" --tolerance "$tolerance" --rounds 1500 --transport sim --optimum none --quiet >run.json
-    case $?,$(json reached <run.json) in
+    case $?,$(json verdict <run.json | json success) in
     0,true) echo >>reached ;;
     1,false) return 0 ;;
     *) return 1 ;;
     esac
     "$P2POPT" reference $task >solve.json || return 1
-    echo "$(json value <run.json) $(json value <solve.json) $(json residual <run.json) $tolerance" |
+    echo "$(json objective <run.json) $(json objective <solve.json) $(json verdict <run.json | json optimality) $tolerance" |
         awk '{ print "f - f* =", $1 - $2, "bound", $3; exit !(NF == 4 && $1 - $2 <= $3 + 1e-15 && $3 <= $4) }'
 }
 

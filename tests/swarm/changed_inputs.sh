@@ -89,7 +89,7 @@ restarted() {
     rounds=$(model rounds) || return 1
     coefficients=$(model coefficients) || return 1
     sites 0 || return 1
-    is "$(model reached) $(model coefficients)" "true $coefficients" result || return 1
+    is "$(outcome_in 0/model.json) $(model coefficients)" "converged $coefficients" result || return 1
     [ "$(model rounds)" -gt "$rounds" ] || return 1
     cp 0/model.json second.json || return 1
     for _ in 1 2 3 4 5; do

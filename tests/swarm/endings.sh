@@ -124,7 +124,7 @@ leaves() {
     kill -TERM $pid2 || return 1
     ends $pid2 60
     is "$status" 143 status || return 1
-    is "$(json reached <results/model.json)" false reached
+    is "$(outcome_in results/model.json)" "not converged" outcome
 }
 check "SIGTERM before the tolerance auto leaves a model that is marked as not converged" leaves
 check "so it does with minibatches" leaves --data sample:heart --problem logistic --batch 4
@@ -154,7 +154,7 @@ service_fails() {
     local_swarm failing --nodes 1 --rounds unlimited --method dgd:step=1e6 || return 1
     timeout 60 "$P2POPT" node --swarm swarm.yaml --key node-0.cert --json >node.json
     is $? 1 status || return 1
-    said node.json '"outcome": "not converged"' '"reached": false'
+    said node.json '"outcome": "not converged"' '"success": false'
 }
 check "in continuous mode, a node that fails reports that it has not converged" service_fails
 

@@ -3,7 +3,7 @@
 # a star bit for bit, in every round. The test covers one method from each family of gradient estimators.
 . "$SRCDIR/tests/lib/swarm_lib.sh"
 
-# over TOPOLOGY METHOD COMPRESSOR: TOPOLOGY.rounds gets the reports, without the time and the fields from "residual"
+# over TOPOLOGY METHOD COMPRESSOR: TOPOLOGY.rounds gets the reports, without the time and the fields from "optimality"
 # on.
 over() {
     "$P2POPT" run --transport ipc --security none --nodes 3 --topology "$1" --method "$2" --compressor "$3" --rounds 12 --tolerance 0 \
@@ -11,7 +11,7 @@ over() {
         cat "$1.out"
         return 1
     }
-    sed 's/"seconds":[^,]*,//; s/"residual".*//' "$1/run.jsonl" >"$1.rounds"
+    sed 's/"seconds":[^,]*,//; s/"optimality".*//' "$1/run.jsonl" >"$1.rounds"
     is "$(wc -l <"$1.rounds")" 12 rounds
 }
 equal_results() {

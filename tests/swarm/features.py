@@ -214,7 +214,7 @@ def constraints(problem):
     assert "scale=none" in simulate(f"{table} --method acold:prox=simplex")["error"]
     upper, minimum = 0.1, 0.59316925  # the minimum is from SciPy's L-BFGS-B
     result = simulate(f"{table} --method acold:prox=(box:lo=0,hi={upper}) --output box")
-    entry = entry_of(problem, dict(result, gap=abs(result["value"] - minimum)))
+    entry = entry_of(problem, dict(result, gap=abs(result["objective"] - minimum)))
     model = json.loads(Path("box/model.json").read_text())
     coefficients = model["coefficients"]
     assert model["intercept"] < 0 and coefficients["vibration"] > 0.9 * upper

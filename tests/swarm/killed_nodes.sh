@@ -61,7 +61,7 @@ undisturbed() {
     is "$(ls results/*.npy | wc -l)" 8 "results"
 }
 check "the eight nodes do not notice" undisturbed
-plan_lines() { for i in 0 1 2 3 4 5 6 7; do json residual <results/node-$i.jsonl >/dev/null || return 1; done; }
+plan_lines() { for i in 0 1 2 3 4 5 6 7; do json optimality <results/node-$i.jsonl >/dev/null || return 1; done; }
 check "each has left its metrics" plan_lines
 
 # lacks_most_rounds FOLDER NODES: far more reports lack a node than have all nodes. Without convergence checks, the

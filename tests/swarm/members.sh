@@ -35,8 +35,8 @@ finishes() {
         tail -n +2 site$rank/t.csv >>pooled.csv
     done
     "$P2POPT" reference --data csv:label=y,scale=none:pooled.csv --problem $problem --output pooled --force >solved &&
-        is "$(json reached <site$rank/model.json)" true reached &&
-        echo "$(json f <site$rank/model.json) $(json f <pooled/model.json)" | awk '{ print; exit ($1 - $2) ^ 2 > 1e-16 }'
+        is "$(json end <site$rank/model.json)" tolerance end &&
+        echo "$(json objective <site$rank/model.json) $(json objective <pooled/model.json)" | awk '{ print; exit ($1 - $2) ^ 2 > 1e-16 }'
 }
 contributed() { is "$(json sites <site$1/model.json | json contributed | xargs)" "$2" contributed; }
 
@@ -61,7 +61,7 @@ attacker_is_left_out() {
         "$P2POPT" run "$@" --data csv:label=y,scale=none:all.csv --shard column:name=site --topology complete --method cold \
             --attack silent@0 --transport sim --rounds 2000 --tolerance 0 --output . --force --json >run.json || return 1
     is "$(json sites <model.json | json contributed | xargs)" "false true true true" contributed &&
-        echo "$(json f <model.json) $(json optimum <run.json) $(json f <pooled/model.json)" |
+        echo "$(json objective <model.json) $(json optimum <run.json) $(json objective <pooled/model.json)" |
         awk '{ print; exit ($1 - $3) ^ 2 + ($2 - $3) ^ 2 > 1e-16 }'
 }
 check "p2popt run measures the rows of the honest nodes" attacker_is_left_out

@@ -10,7 +10,7 @@ fi
 run() { "$P2POPT" run --transport sim --quiet --json --force "$@" >run.json; }
 # near VALUE EXPECTED TOLERANCE: the tolerance is relative.
 near() { awk -v a="$1" -v b="$2" -v t="$3" 'BEGIN { print a, b; exit !(a != "" && (a / b - 1) ^ 2 < t ^ 2) }'; }
-converges_to() { said run.json '"outcome": "converged"' '"measure": "bound"' && near "$(json value <run.json)" "$@"; }
+converges_to() { said run.json '"outcome": "converged"' '"measure": "bound"' && near "$(json objective <run.json)" "$@"; }
 entries() { tail -c +129 "$1" | od -An -v -w8 -t f8; }
 
 # ---- sparse words, and three numbers. The minimum is that of `liblinear-train -s 0 -c 1 -e 1e-10`.
@@ -31,7 +31,7 @@ predicts() {
     "$P2POPT" predict --model "$1" words.svm 2>&1 >/dev/null | tee accuracy && grep -E 'accuracy 0[.]8(49|5)' accuracy
 }
 check "the model predicts from the raw columns" predicts words/model.json
-warm_start() { words --method cold --rounds 1 --tolerance 0 --warm-start words/model.json && near "$(json value <run.json)" $minimum 0.1; }
+warm_start() { words --method cold --rounds 1 --tolerance 0 --warm-start words/model.json && near "$(json objective <run.json)" $minimum 0.1; }
 check "a run begins at such a model" warm_start
 resumes() {
     words --rounds 40 --tolerance 0 --output whole && words --rounds 17 --tolerance 0 --checkpoint saved &&
@@ -152,7 +152,7 @@ check "logistic has the solution of one machine" agrees two.csv logistic:lambda=
 check "softmax has the solution of one machine" agrees three.csv softmax:lambda=0.01 5e-4
 # The minima and the intercepts come from a coordinate descent with NumPy.
 has_solution() {
-    agrees numbers.csv "$1" && near "$(json value <run.json)" "$2" 1e-12 &&
+    agrees numbers.csv "$1" && near "$(json objective <run.json)" "$2" 1e-12 &&
         near "$(entries got/solution.npy | tail -n 1)" "$3" 1e-7
 }
 check "both solve the lasso" has_solution lasso:lambda=0.05 0.5668340038202114 0.720762382

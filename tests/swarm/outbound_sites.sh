@@ -40,7 +40,7 @@ three_commands() {
 check "three commands give the pooled fit, although the relay restarts" three_commands
 
 # The later site meets the inviter at the relay, and its edges also pass the relay.
-has_members() { grep -q '"reached": true' "$1/open/model.json" && is "$(grep -c '"contributed": true' "$1/open/model.json")" "$2" members; }
+has_members() { grep -q '"check":' "$1/open/model.json" && is "$(grep -c '"contributed": true' "$1/open/model.json")" "$2" members; }
 two_sites_start() {
     at 0 invite --max-nodes 3 --rounds unlimited mine.csv --label outcome --relay $relay --site-name ulm "$@" || return 1
     ticket 1 0.log || return 1

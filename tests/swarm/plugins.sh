@@ -50,7 +50,7 @@ check "run has the same solution on each transport" runs
 aggregates() {
     for rule in mean my-medoid; do
         p2popt run --plugin plugin.so $own --aggregator $rule --attack shift:offset=1@3 --rounds 100 --tolerance 0 --transport sim \
-            --json --quiet --output $rule 2>/dev/null | json value >$rule.value
+            --json --quiet --output $rule 2>/dev/null | json objective >$rule.value
     done
     awk -v mean="$(cat mean.value)" '{ exit !($1 < 0.6 && mean > 1) }' my-medoid.value
 }
@@ -173,7 +173,7 @@ check "the argument of another option loads nothing" harmless p2popt run $heart 
 with_setting() { (echo "$1" && cat swarm/swarm.yaml) >evil.yaml && harmless p2popt node --swarm evil.yaml --rank 0; }
 check "a configuration file cannot load a plugin" with_setting 'plugin: "./mark.so"'
 claim() {
-    printf 'paper none\nclaim none\ncommand run %s --rounds 2\ncase a %s\nmeasure loss value\nexpect a.loss < 1\n' "$heart" "$1" >a.claim
+    printf 'paper none\nclaim none\ncommand run %s --rounds 2\ncase a %s\nmeasure loss objective\nexpect a.loss < 1\n' "$heart" "$1" >a.claim
     shift
     p2popt-lab claim --short ./a.claim "$@"
 }

@@ -180,7 +180,7 @@ log_has_all_traffic() {
     ! grep -v '^{"time":"20[0-9-]*T[0-9:]*Z",' 1/out/sent.jsonl || return 1
     said 1/out/sent.jsonl '"first","to":0,"message":"columns","from_rows":true' '"total","to":0,"message":"columns"' || return 1
     [ "$(grep '"total","to":[0-9]' 1/out/sent.jsonl | json bytes | awk '{ sum += $1 } END { print sum }')" -ge \
-        "$(json bytes_out <1.out)" ]
+        "$(json bytes_sent <1.out)" ]
 }
 record() {
     tables && describe 3 || return 1

@@ -52,7 +52,7 @@ has_estimate() {
 }
 is_pooled_fit() { has_estimate $1 sex=male 0.714961741658; }
 # ends_early FOLDER: the stopping criterion ended the run, well before the limit of 200 rounds that some tests set.
-ends_early() { [ "$(json rounds <$1/model.json)" -le 150 ] && is "$(json reached <$1/model.json)" true reached; }
+ends_early() { [ "$(json rounds <$1/model.json)" -le 150 ] && is "$(json end <$1/model.json)" tolerance end; }
 
 category() {
     tables || return 1

@@ -17,7 +17,7 @@ halves() {
     run "$@" --rounds 17 --tolerance 0 --checkpoint "$name.saved" >"$name.first" 2>"$name.err" &&
         run "$@" --rounds 40 --tolerance 0 --checkpoint "$name.saved" --resume --output "$name.resumed" >"$name.second" 2>"$name.err"
 }
-key_results() { for key in rounds value gap bits_per_node consensus_distance; do json $key <"$1" || echo none; done; }
+key_results() { for key in rounds objective gap bits_per_node consensus_distance; do json $key <"$1" || echo none; done; }
 equal_results() {
     cmp "$1/solution.npy" "$1.resumed/solution.npy" || return 1
     key_results "$1.json" >"$1.a" || return 1

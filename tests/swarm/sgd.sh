@@ -78,7 +78,7 @@ regresses() {
                 print a "," b "," c "," 250000 + 60000 * a + 25000 * b * c + 10000 * u()
             } }' >prices.csv
     run --data prices.csv --problem mlp:hidden=16,loss=squares && said run.json acold:local= &&
-        holds "$(result value) < 3.4e7"
+        holds "$(result objective) < 3.4e7"
 }
 check "a network for a regression gets the default SGD" regresses
 
@@ -131,7 +131,7 @@ nodes_agree() {
     started=
     for rank in 1 2 3; do
         cmp 0/node-0.npy $rank/node-$rank.npy && said $rank/log "local objective" && grep 'objective [^ ]* (4 sites)' $rank/log &&
-            is "$(json validation_value <$rank/node.json)" "$(json validation_value <0/node.json)" validation || return
+            is "$(json validation_loss <$rank/node.json)" "$(json validation_loss <0/node.json)" validation || return
     done
 }
 mkdir 0 1 2 3
@@ -140,7 +140,7 @@ equals_run() {
     set -- --data sample:digits --problem mlp:hidden=16 --shard by-label:validation=20% --rounds 100 --tolerance 0
     consent=
     nodes_agree "$@" && run --topology ring "$@" && holds "$(result validation_accuracy) > 0.9" || return
-    for quantity in value accuracy validation_value validation_accuracy; do
+    for quantity in objective accuracy validation_loss validation_accuracy; do
         holds "($(json $quantity <0/node.json) - $(result $quantity)) ^ 2 < 1e-20" || return
     done
 }
@@ -153,7 +153,7 @@ validates_own_tables() {
         { print >((NR > 150) + (NR > 300) + (NR > 500) "/t.csv") }' customers.csv
     consent=--allow-disclosure
     nodes_agree --data t.csv --problem logistic --shard own:validation=25% --batch 16 --rounds 100 &&
-        holds "$(json validation_accuracy <0/node.json) > 0.7 && $(json validation_value <0/node.json) != $(json value <0/node.json)"
+        holds "$(json validation_accuracy <0/node.json) > 0.7 && $(json validation_loss <0/node.json) != $(json objective <0/node.json)"
 }
 check "sites of unequal size combine the validation results of their local rows" validates_own_tables
 plan

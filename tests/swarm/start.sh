@@ -27,12 +27,12 @@ check "so does a robust swarm" stays --method gd:step=1e-12 --topology complete 
 other_data() {
     fit cold scale=standard:new.csv --method cold --tolerance 1e-12 --rounds 20000 &&
         fit warm scale=standard:new.csv --method cold --tolerance 1e-12 --rounds 20000 --warm-start old/model.json &&
-        close "$(value warm f)" "$(value cold f)" 2e-12 && ! close "$(value warm f)" "$(value old f)" 1e-4
+        close "$(value warm objective)" "$(value cold objective)" 2e-12 && ! close "$(value warm objective)" "$(value old objective)" 1e-4
 }
 check "with other data it ends at their optimum" other_data
 not_reached() {
     fit short scale=standard:new.csv --method cold --tolerance 1e-12 --rounds 2 --warm-start old/model.json
-    is $? 1 status && is "$(value short reached)" false reached
+    is $? 1 status && is "$(outcome_in short/model.json)" "not converged" outcome
 }
 check "the tolerance of the old model does not count" not_reached
 

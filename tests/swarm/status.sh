@@ -34,12 +34,12 @@ check "the neighbours are live" everyone
 json_status() {
     "$P2POPT" status --json "ipc://$work/node-1" >status.json && is "$(json rank <status.json)" 1 rank &&
         is "$(json state <status.json)" running state && [ "$(json round <status.json)" -gt 0 ] &&
-        [ "$(json bytes_in <status.json)" -gt 1000 ]
+        [ "$(json bytes_received <status.json)" -gt 1000 ]
 }
 # The loss on the node's local data is ln 2 at the initial point, and soon falls.
 objective() {
-    told "^iterate: value 0\.[1-5][0-9]* after round [1-9]" && "$P2POPT" status --json node-1 >status.json &&
-        [ "$(json value_round <status.json)" -gt 0 ] && said 1.err "  local objective 0."
+    told "^iterate: local objective 0\.[1-5][0-9]* after round [1-9]" && "$P2POPT" status --json node-1 >status.json &&
+        [ "$(json objective_round <status.json)" -gt 0 ] && said 1.err "  local objective 0."
 }
 check "the same as JSON, and by an ipc endpoint" json_status
 check "the value of the node's objective at its last report" objective
@@ -77,9 +77,9 @@ scrape() {
 metrics() {
     scrape /metrics >metrics && said metrics 'p2popt_neighbour_state{neighbour="2",state="live"} 1' \
         'p2popt_bytes_total{neighbour="0",direction="in"}' 'p2popt_seconds_total{in="encode"}' \
-        'p2popt_nodes_in_reach 3' 'p2popt_check_age_seconds NaN' 'p2popt_checkpoint_age_seconds ' \
+        'p2popt_reachable_nodes 3' 'p2popt_check_age_seconds NaN' 'p2popt_checkpoint_age_seconds ' \
         'p2popt_neighbour_exchanges_total{neighbour="0"}' \
-        'p2popt_consensus_distance' 'p2popt_value 0.' '# TYPE p2popt_rounds_total counter' && ! grep -v -e '^#' -e '^p2popt_' metrics |
+        'p2popt_consensus_distance' 'p2popt_local_objective 0.' '# TYPE p2popt_rounds_total counter' && ! grep -v -e '^#' -e '^p2popt_' metrics |
         tr -d '\r' | grep -v -e '^HTTP/1.[01] 200 OK$' -e '^[A-Z][-A-Za-z]*: ' -e '^$'
 }
 elsewhere() { scrape / >nowhere && said nowhere "404" "GET /metrics"; }

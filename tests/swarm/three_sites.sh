@@ -33,7 +33,7 @@ check "tuning at one site produces a configuration with which all sites find the
 copies() {
     cp -R ulm copy1 && cp -R ulm copy2 && train swarm ulm copy1 copy2 &&
         (cd ulm && p2popt run --nodes 2 --transport sim $task --output one) || return 1
-    echo $(json value <ulm/one/run.jsonl | tail -n 1) $(json value <ulm/out/node-0.jsonl | tail -n 1) |
+    echo $(json objective <ulm/one/run.jsonl | tail -n 1) $(json local_objective <ulm/out/node-0.jsonl | tail -n 1) |
         awk '!($1 + 0 > 0) || ($1 - $2) ^ 2 > 1e-12 { print; exit 1 }'
 }
 check "their objective is the mean over all rows" copies

@@ -29,19 +29,19 @@ check "every seventh round is reported, and the last" reported
 
 # Without compression, 60 rounds of 13 doubles take 60 * 13 * 64 = 49920 bits.
 closing() {
-    for key in method compressor topology nodes dimension rounds value optimum gap consensus_distance bits_per_node \
-        bits_uncompressed seconds rounds_per_second reached; do
+    for key in method compressor topology nodes dimension rounds objective optimum gap consensus_distance bits_per_node \
+        bits_uncompressed seconds rounds_per_second verdict; do
         json $key <tcp.json >/dev/null || return 1
     done
     is "$(json nodes <tcp.json)" 4 nodes && is "$(json dimension <tcp.json)" 13 dimension &&
         is "$(json rounds <tcp.json)" 60 rounds && is "$(json end <tcp.json)" rounds end &&
-        is "$(json reached <tcp.json)" null reached && is "$(json bits_uncompressed <tcp.json)" 49920.0 dense
+        is "$(outcome_in tcp.json)" unchecked outcome && is "$(json bits_uncompressed <tcp.json)" 49920.0 dense
 }
 check "the closing object has every key" closing
 
 to_tolerance() {
     "$P2POPT" run $same --rounds 100000 --tolerance 1e-8 --json >tolerance.json 2>tolerance.err &&
-        is "$(json end <tolerance.json)" tolerance end && is "$(json reached <tolerance.json)" true reached
+        is "$(json end <tolerance.json)" tolerance end && is "$(outcome_in tolerance.json)" converged outcome
 }
 check "a swarm of processes agrees that it met the tolerance" to_tolerance
 missed() {

@@ -137,7 +137,7 @@ improved() {
 }
 check "a network without a goal gets one, and a better step size" improved
 check "a problem without L gets a step size" tune $network --problem mlp:hidden=3,loss=squares --method heavy-ball
-loss() { both loss $network --goal loss=0.5 --method adam && as_promised loss && below "$(json value <real.json)" 0.5; }
+loss() { both loss $network --goal loss=0.5 --method adam && as_promised loss && below "$(json objective <real.json)" 0.5; }
 check "the printed command reaches a loss" loss
 accuracy() {
     both right $network --goal accuracy=0.85 --method adam && as_promised right && below 0.85 "$(json accuracy <real.json)"

@@ -39,8 +39,8 @@ check "a named method finds the coefficients" converges
 
 misses() {
     rm -r 0/out && fit --rounds 25 --tolerance auto && is "$ends" 11 statuses &&
-        said 0.out "not converged: f - f* is at most" && said 1.out '"outcome": "not converged"' '"reached": false' &&
-        said 0/out/model.json '"reached": false'
+        said 0.out "not converged: f - f* is at most" && said 1.out '"outcome": "not converged"' '"success": false' &&
+        is "$(outcome_in 0/out/model.json)" "not converged" outcome
 }
 check "a run that hits its limit first reports the optimality measure and the model, with status 1" misses
 

@@ -89,10 +89,12 @@ claim_experiment_median(const claim_experiment *self, size_t of_case, size_t mea
 static bool
 is_quality(const char *field)
 {
-    if (field == NULL)
-        return false;
-    return strstr(field, "accuracy") != NULL || strstr(field, "value") != NULL || strstr(field, "loss") != NULL ||
-           strstr(field, "gap") != NULL;
+    static const char *const words[] = { "accuracy", "objective", "value", "loss", "gap" };
+
+    for (size_t i = 0; field != NULL && i < sizeof words / sizeof *words; i++)
+        if (strstr(field, words[i]) != NULL)
+            return true;
+    return false;
 }
 
 /*

@@ -20,11 +20,11 @@ static const quantity quantities[] = {
     { "nominal_bits_per_node", { "Nominal payload per node (bits)", false }, true },
     { "bytes_per_node", { "Traffic per node (bytes)", false }, true },
     { "gap", { "Suboptimality", true }, false },
-    { "residual", { "Bound on the suboptimality", true }, false },
+    { "optimality", { "Bound on the suboptimality", true }, false },
     { "consensus_distance", { "Consensus distance", true }, false },
-    { "value", { "Loss", false }, false },
+    { "objective", { "Loss", false }, false },
     { "accuracy", { "Accuracy", false }, false },
-    { "validation_value", { "Validation loss", false }, false },
+    { "validation_loss", { "Validation loss", false }, false },
     { "validation_accuracy", { "Validation accuracy", false }, false },
 };
 
@@ -53,7 +53,7 @@ choose(const compare_study *study, bool is_cost)
         if (quantity_of(fields[i]).is_cost == is_cost && strcmp(fields[i], "round") != 0 &&
             !isnan(trial_reported(contest_outcome(&study->contest, 0, 0), 0, fields[i])))
             return quantity_of(fields[i]);
-    return quantity_of(is_cost ? "bits_per_node" : "value");
+    return quantity_of(is_cost ? "bits_per_node" : "objective");
 }
 
 /* The control has one result, which becomes a level across the curves of the methods. */

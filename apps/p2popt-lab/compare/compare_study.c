@@ -173,10 +173,10 @@ default_measure(const compare_request *r, const trial_outcome *pilot)
 
     if (!isnan(trial_final(pilot, "validation_accuracy")))
         return "validation_accuracy";
-    if (!isnan(trial_final(pilot, "validation_value")))
-        return "validation_value";
+    if (!isnan(trial_final(pilot, "validation_loss")))
+        return "validation_loss";
     if (isnan(trial_final(pilot, "gap")))
-        return "value";
+        return "objective";
     return batch != NULL && strcmp(batch, "0") != 0 ? "gap" : "bits_per_node when gap <= 1e-6";
 }
 
@@ -195,7 +195,7 @@ choose_measure(compare_study *self, const trial_outcome *pilot)
     if (isnan(trial_measure_value(&self->measure, pilot)))
         return p2p_fail(P2P_EINVAL,
                         "--measure '%s': these runs do not report this value: expected fields of run.jsonl, such as "
-                        "value, round or bits_per_node",
+                        "objective, round or bits_per_node",
                         self->measure_text);
     return P2P_OK;
 }

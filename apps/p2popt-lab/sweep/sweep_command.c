@@ -55,8 +55,9 @@ static const command_option options[] = {
 };
 
 /* The members of the JSON result of a run that the table shows. */
-static const char *const results[] = { "end",           "rounds",  "value", "gap", "accuracy", "consensus_distance",
-                                       "bits_per_node", "seconds", NULL };
+static const char *const results[] = { "end",           "rounds",   "objective",
+                                       "gap",           "accuracy", "consensus_distance",
+                                       "bits_per_node", "seconds",  NULL };
 
 /* An option of p2popt run with the values it takes. */
 typedef struct {

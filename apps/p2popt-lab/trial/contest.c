@@ -9,7 +9,7 @@
 static p2p_status
 check_minima(const contest_minimum *given, const trial_outcome *outcome)
 {
-    P2P_TRY(trial_check_minimum(outcome, "value", trial_final(outcome, "optimum")));
+    P2P_TRY(trial_check_minimum(outcome, "objective", trial_final(outcome, "optimum")));
     if (given->field == NULL)
         return P2P_OK;
     return trial_check_minimum(outcome, given->field, given->value);

@@ -22,7 +22,8 @@ trial_final(const trial_outcome *self, const char *path)
     const json_t *object = self->result;
     char copy[256], *rest = copy, *end;
 
-    snprintf(copy, sizeof copy, "%s", path);
+    /* Of the fields of a report, only this one has its final value in the verdict. */
+    snprintf(copy, sizeof copy, "%s%s", strcmp(path, "optimality") == 0 ? "verdict." : "", path);
     for (const char *key; (key = strsep(&rest, ".")) != NULL;) {
         const size_t index = strtoul(key, &end, 10);
 

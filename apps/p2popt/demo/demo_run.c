@@ -40,10 +40,11 @@ read_result(void *runs, const job_outcome *outcome)
     if (result == NULL)
         return p2p_fail(P2P_EIO, "this command ended without a result: %s", run->line);
     const json_t *verdict = json_object_get(result, "verdict");
+    const char *outcome_name = json_string_value(json_object_get(verdict, "outcome"));
     const char *proof = json_string_value(json_object_get(verdict, "proof"));
 
     snprintf(run->error, sizeof run->error, "%s", error != NULL ? error : "");
-    run->reached = json_is_true(json_object_get(result, "reached"));
+    run->has_converged = outcome_name != NULL && strcmp(outcome_name, p2p_outcome_name(P2P_CONVERGED)) == 0;
     run->rounds = json_number_at(result, "rounds");
     run->bytes = json_number_at(result, "bytes_per_node");
     run->suboptimality = json_number_at(result, "gap");

@@ -13,8 +13,8 @@ typedef struct {
     char folder[1024];         /* for its results; "": none */
 
     /* The result. An unknown number is NaN. */
-    char error[400]; /* "": the run ended normally */
-    bool reached;    /* the bound and the suboptimality are within the tolerance */
+    char error[400];    /* "": the run ended normally */
+    bool has_converged; /* the bound and the suboptimality are within the tolerance */
     double rounds, bytes, suboptimality, accuracy;
     double loss_ratio; /* robust runs: bound on the loss, relative to that of a constant prediction */
     double simulated_seconds;

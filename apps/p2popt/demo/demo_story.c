@@ -69,26 +69,26 @@ static bool
 converges(const demo_step *steps, const demo_run *run)
 {
     (void)steps;
-    return run->reached;
+    return run->has_converged;
 }
 
 static bool
 sends_less_than_uncompressed(const demo_step *steps, const demo_run *run)
 {
-    return run->reached && run->bytes < steps[UNCOMPRESSED].run.bytes;
+    return run->has_converged && run->bytes < steps[UNCOMPRESSED].run.bytes;
 }
 
 static bool
 sends_less_than_gossip(const demo_step *steps, const demo_run *run)
 {
-    return run->reached && run->bytes < steps[COMPRESSED].run.bytes;
+    return run->has_converged && run->bytes < steps[COMPRESSED].run.bytes;
 }
 
 static bool
 rejoins(const demo_step *steps, const demo_run *run)
 {
     (void)steps;
-    return run->reached && run->absent_until >= run->absent_from;
+    return run->has_converged && run->absent_until >= run->absent_from;
 }
 
 /* The attack holds the model near x = 0, where f - f* = 0.175 and rounding errors decide the accuracy. */

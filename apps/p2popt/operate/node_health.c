@@ -68,10 +68,10 @@ neighbour_json(const p2p_neighbour *n, const p2p_swarm *swarm)
     json_t *object = json_pack(
         "{s:I, s:s, s:I, s:o, s:o, s:I, s:I, s:o, s:o, s:I, s:I, s:o}", "rank", (json_int_t)n->rank, "state",
         p2p_neighbour_state_name(n->state), "since_round", (json_int_t)n->since_round, "seconds",
-        json_number(n->seconds), "why", json_text(with_options(n->reason).s), "bytes_out", (json_int_t)n->bytes_sent,
-        "bytes_in", (json_int_t)n->bytes_received, "bits_per_second_out", json_number(n->rate_out),
-        "bits_per_second_in", json_number(n->rate_in), "resyncs", (json_int_t)n->resyncs, "bad_messages",
-        (json_int_t)n->invalid_messages, "deadline", json_number(n->timeout));
+        json_number(n->seconds), "reason", json_text(with_options(n->reason).s), "bytes_sent",
+        (json_int_t)n->bytes_sent, "bytes_received", (json_int_t)n->bytes_received, "bits_per_second_out",
+        json_number(n->rate_out), "bits_per_second_in", json_number(n->rate_in), "resyncs", (json_int_t)n->resyncs,
+        "invalid_messages", (json_int_t)n->invalid_messages, "timeout", json_number(n->timeout));
 
     json_object_set_new(object, "exchanges", json_integer((json_int_t)n->exchanges));
     add_name(object, swarm, n->rank);
@@ -147,16 +147,17 @@ health_json(p2p_node *node, const p2p_swarm *swarm)
         "rank", (json_int_t)h.rank, "state", phase(&h), "round", (json_int_t)h.round, "seconds",
         json_number(h.seconds), "compute_seconds", json_number(h.compute), "encode_seconds", json_number(h.encode),
         "decode_seconds", json_number(h.decode), "wait_seconds", json_number(h.wait), "consensus_distance",
-        json_number(h.consensus), "residual", json_number(h.optimality), "value", json_number(h.local_objective),
-        "value_round", (json_int_t)h.objective_round, "payload_bits", (json_int_t)h.bits_sent, "bytes_out",
-        (json_int_t)h.bytes_sent, "bytes_in", (json_int_t)h.bytes_received, "refusals", (json_int_t)h.refusals,
-        "bad_messages", (json_int_t)h.invalid_messages, "resyncs", (json_int_t)h.resyncs, "resident_bytes",
+        json_number(h.consensus), "optimality", json_number(h.optimality), "local_objective",
+        json_number(h.local_objective), "objective_round", (json_int_t)h.objective_round, "bits_sent",
+        (json_int_t)h.bits_sent, "bytes_sent", (json_int_t)h.bytes_sent, "bytes_received",
+        (json_int_t)h.bytes_received, "refusals", (json_int_t)h.refusals, "invalid_messages",
+        (json_int_t)h.invalid_messages, "resyncs", (json_int_t)h.resyncs, "resident_bytes",
         (json_int_t)p2pi_os_resident_bytes(), "neighbours", list);
     json_object_set_new(
         object, "nodes",
         json_integer((json_int_t)(swarm_has_seats(swarm) ? swarm_count_keys(swarm) : p2p_swarm_size(swarm))));
     json_object_set_new(object, "tolerated", json_integer((json_int_t)p2p_swarm_tolerated(swarm)));
-    json_object_set_new(object, "nodes_in_reach", json_integer((json_int_t)h.reachable));
+    json_object_set_new(object, "reachable", json_integer((json_int_t)h.reachable));
     json_object_set_new(object, "out_of_reach", out_of_reach(node, swarm));
     json_object_set_new(object, "check_age_seconds", json_number(h.check_age));
     json_object_set_new(object, "checkpoint_age_seconds", json_number(h.checkpoint_age));
@@ -200,14 +201,14 @@ parse_share(const json_t *object)
 static bool
 parse_neighbour(json_t *object, p2p_neighbour *n)
 {
-    const char *state, *why;
+    const char *state, *reason;
     json_int_t out, in;
 
-    if (json_unpack(object, "{s:s, s:s, s:I, s:I}", "state", &state, "why", &why, "bytes_out", &out, "bytes_in",
-                    &in) != 0)
+    if (json_unpack(object, "{s:s, s:s, s:I, s:I}", "state", &state, "reason", &reason, "bytes_sent", &out,
+                    "bytes_received", &in) != 0)
         return false;
     *n = (p2p_neighbour){ .size = sizeof *n, .bytes_sent = (uint64_t)out, .bytes_received = (uint64_t)in };
-    snprintf(n->reason, sizeof n->reason, "%s", why);
+    snprintf(n->reason, sizeof n->reason, "%s", reason);
     for (n->state = P2P_NEIGHBOUR_CONNECTING; n->state <= P2P_NEIGHBOUR_STANDBY; n->state++)
         if (strcmp(state, p2p_neighbour_state_name(n->state)) == 0)
             return true;
@@ -218,16 +219,16 @@ static void
 parse_measurements(const json_t *object, p2p_health *h)
 {
     h->round = (uint32_t)json_integer_value(json_object_get(object, "round"));
-    h->bytes_sent = (uint64_t)json_integer_value(json_object_get(object, "bytes_out"));
+    h->bytes_sent = (uint64_t)json_integer_value(json_object_get(object, "bytes_sent"));
     h->seconds = json_number_at(object, "seconds");
     h->compute = json_number_at(object, "compute_seconds");
     h->encode = json_number_at(object, "encode_seconds");
     h->decode = json_number_at(object, "decode_seconds");
     h->consensus = json_number_at(object, "consensus_distance");
-    h->optimality = json_number_at(object, "residual");
-    h->local_objective = json_number_at(object, "value");
+    h->optimality = json_number_at(object, "optimality");
+    h->local_objective = json_number_at(object, "local_objective");
     h->accuracy = json_number_at(object, "accuracy");
-    h->validation_value = json_number_at(object, "validation_value");
+    h->validation_value = json_number_at(object, "validation_loss");
     h->validation_accuracy = json_number_at(object, "validation_accuracy");
     h->waiting = site_waits_from_json(object);
 }
@@ -349,23 +350,23 @@ node_health_metrics(p2p_node *node, size_t *len)
 
     if (out != NULL) {
         counter(out, "rounds_total", "Rounds completed.", h.round);
-        counter(out, "payload_bits_total", "Payload bits of the vectors sent, counting each message once.",
-                h.bits_sent);
+        counter(out, "bits_sent_total", "Payload bits of the vectors sent, counting each message once.", h.bits_sent);
         print_seconds(out, &h);
         print_neighbours(out, neighbours, h.neighbours);
-        gauge(out, "nodes_in_reach", "Reachable nodes, including this one.", (double)h.reachable);
+        gauge(out, "reachable_nodes", "Reachable nodes, including this one.", (double)h.reachable);
         gauge(out, "check_age_seconds", "Seconds since the last convergence check.", h.check_age);
         gauge(out, "checkpoint_age_seconds", "Seconds since the last checkpoint was written.", h.checkpoint_age);
         gauge(out, "model_age_seconds", "Seconds since the latest converged model, in continuous mode.", h.model_age);
         gauge(out, "consensus_distance", "Root mean square distance to the neighbours.", h.consensus);
-        gauge(out, "residual", "Bound on f - f*, or relative residual, from the last convergence check.",
+        gauge(out, "optimality", "Optimality measure of the last convergence check, such as a bound on f - f*.",
               h.optimality);
-        gauge(out, "value", "Local objective at the node's iterate, as of its last report.", h.local_objective);
+        gauge(out, "local_objective", "Local objective at the node's iterate, as of its last report.",
+              h.local_objective);
         gauge(out, "accuracy", "Fraction of the node's samples that are classified correctly.", h.accuracy);
-        gauge(out, "validation_value", "Loss on the validation data.", h.validation_value);
+        gauge(out, "validation_loss", "Loss on the validation data.", h.validation_value);
         gauge(out, "validation_accuracy", "Accuracy on the validation data.", h.validation_accuracy);
         counter(out, "refusals_total", "Rejected nodes and keys.", h.refusals);
-        counter(out, "bad_messages_total", "Messages discarded as unusable.", h.invalid_messages);
+        counter(out, "invalid_messages_total", "Messages discarded as unusable.", h.invalid_messages);
         counter(out, "resyncs_total", "Number of resynchronisations of all edges.", h.resyncs);
         gauge(out, "resident_memory_bytes", "Memory used by the process.", (double)p2pi_os_resident_bytes());
         fclose(out);

@@ -49,19 +49,17 @@ node_print_json(const node_outcome *o, uint32_t rank)
 {
     const p2p_report *r = o->last;
     const p2p_verdict verdict = node_verdict(o->node);
-    json_t *object =
-        json_pack("{s:I, s:s, s:I, s:o, s:o, s:o, s:I, s:o, s:o, s:o}", "rank", (json_int_t)rank, "end",
-                  run_end_name(p2p_node_end(o->node)), "rounds", (json_int_t)r->round, "reached",
-                  o->reached < 0 ? json_null() : json_boolean(o->reached), "local_value",
-                  json_number(r->local_objective), "residual", json_number(r->optimality), "payload_bits",
-                  (json_int_t)r->bits_sent, "seconds", json_number(r->seconds), "failed_sites",
-                  failed_sites_json(o->failed), "unconfirmed_sites", failed_sites_unconfirmed_json(o->failed));
+    json_t *object = json_pack("{s:I, s:s, s:I, s:o, s:I, s:o, s:o, s:o}", "rank", (json_int_t)rank, "end",
+                               run_end_name(p2p_node_end(o->node)), "rounds", (json_int_t)r->round, "local_objective",
+                               json_number(r->local_objective), "bits_sent", (json_int_t)r->bits_sent, "seconds",
+                               json_number(r->seconds), "failed_sites", failed_sites_json(o->failed),
+                               "unconfirmed_sites", failed_sites_unconfirmed_json(o->failed));
 
     if (p2p_report_has_scores(r)) {
-        json_object_set_new(object, "value", json_number(r->objective));
+        json_object_set_new(object, "objective", json_number(r->objective));
         json_add_quality(object, r->accuracy, r->validation_value, r->validation_accuracy);
     }
-    json_object_set_new(object, "bytes_out", json_integer((json_int_t)r->bytes_sent));
+    json_object_set_new(object, "bytes_sent", json_integer((json_int_t)r->bytes_sent));
     json_object_set_new(object, "whole_run", json_boolean(!o->is_incomplete));
     json_object_set_new(object, "verdict", run_verdict_json(&verdict, o->failed));
     if (swarm_has_seats(o->swarm))

@@ -58,7 +58,7 @@ print_neighbour(const json_t *n, int width)
            number(n, "since_round"), p2p_quantity_format(P2P_TIME, number(n, "seconds")).s, number(n, "exchanges"),
            p2p_quantity_format(P2P_RATE, number(n, "bits_per_second_out") / 8).s,
            p2p_quantity_format(P2P_RATE, number(n, "bits_per_second_in") / 8).s, number(n, "resyncs"),
-           text(n, "why"));
+           text(n, "reason"));
 }
 
 /* Where the node's iterate stands, as far as that is known. */
@@ -67,11 +67,11 @@ print_iterate(const json_t *status)
 {
     static const struct {
         const char *key, *name;
-    } figures[] = { { "value", "value" },
-                    { "residual", "residual" },
+    } figures[] = { { "local_objective", "local objective" },
+                    { "optimality", "optimality" },
                     { "consensus_distance", "consensus distance" },
                     { "accuracy", "accuracy" },
-                    { "validation_value", "validation loss" } };
+                    { "validation_loss", "validation loss" } };
     char line[256] = "";
 
     for (size_t i = 0; i < sizeof figures / sizeof *figures; i++) {
@@ -81,7 +81,7 @@ print_iterate(const json_t *status)
         if (!json_is_number(json_object_get(status, figures[i].key)))
             continue;
         if (i == 0)
-            snprintf(when, sizeof when, " after round %.0f", number(status, "value_round"));
+            snprintf(when, sizeof when, " after round %.0f", number(status, "objective_round"));
         snprintf(line + used, sizeof line - used, "%s%s %.*g%s", used > 0 ? ", " : "", figures[i].name,
                  NEAR_ONE(number(status, figures[i].key)), when);
     }
@@ -121,8 +121,8 @@ age_of(const json_t *status, const char *key, const char *event)
 static void
 print_swarm(const json_t *status)
 {
-    if (number(status, "nodes_in_reach") > 0)
-        terminal_line(stdout, "swarm: %.0f of %.0f nodes reachable, %s, %s", number(status, "nodes_in_reach"),
+    if (number(status, "reachable") > 0)
+        terminal_line(stdout, "swarm: %.0f of %.0f nodes reachable, %s, %s", number(status, "reachable"),
                       number(status, "nodes"), age_of(status, "check_age_seconds", "check").s,
                       age_of(status, "checkpoint_age_seconds", "checkpoint").s);
     if (json_is_number(json_object_get(status, "model_age_seconds")))
@@ -203,7 +203,7 @@ print_table(const json_t *status, bool shows_all)
         return;
     }
     printf("%-*s %-10s %10s %8s %9s %11s %11s %7s  %s\n", (int)width, "neighbour", "state", "from round", "for",
-           "exchanges", "out", "in", "resyncs", "why");
+           "exchanges", "out", "in", "resyncs", "reason");
     for (size_t i = 0; i < json_array_size(neighbours); i++)
         print_neighbour(json_array_get(neighbours, i), (int)width);
 }

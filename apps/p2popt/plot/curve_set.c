@@ -14,16 +14,16 @@
 
 const quantity_names curve_quantities[CURVE_QUANTITIES] = {
     { "rounds", "round", "", "Rounds", false },
-    { "bits", "bits_per_node", "payload_bits", "Payload per node", false },
-    { "bytes", "bytes_per_node", "bytes_out", "Traffic per node", false },
+    { "bits", "bits_per_node", "bits_sent", "Payload per node", false },
+    { "bytes", "bytes_per_node", "bytes_sent", "Traffic per node", false },
     { "seconds", "seconds", "", "Time (s)", false },
     { "gap", "gap", "", "Suboptimality", true },
-    { "loss", "value", "", "Loss", false },
+    { "loss", "objective", "local_objective", "Loss", false },
     { "error", "error", "", "Relative squared error", true },
     { "consensus", "consensus_distance", "", "Consensus distance", true },
-    { "bound", "residual", "", "Bound on the suboptimality", true },
+    { "bound", "optimality", "", "Bound on the suboptimality", true },
     { "accuracy", "accuracy", "", "Accuracy", false },
-    { "validation-loss", "validation_value", "", "Validation loss", false },
+    { "validation-loss", "validation_loss", "", "Validation loss", false },
     { "validation-accuracy", "validation_accuracy", "", "Validation accuracy", false },
 };
 

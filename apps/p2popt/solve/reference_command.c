@@ -280,11 +280,11 @@ print_json(const solution *s, const solve_request *r)
 {
     json_t *object = json_pack("{s:s, s:o*, s:I, s:I, s:o, s:o, s:o, s:o, s:o}", "problem",
                                p2p_problem_spec(s->parts[0]), "data", r->data != NULL ? json_text(r->data) : NULL,
-                               "nodes", (json_int_t)s->count, "dimension", (json_int_t)s->dim, "value",
+                               "nodes", (json_int_t)s->count, "dimension", (json_int_t)s->dim, "objective",
                                json_number(s->found.value), has_residual(s) ? "residual" : "gradient_norm",
                                json_number(has_residual(s) ? s->found.residual : s->found.gradient_norm),
                                "solution_norm", json_number(solution_norm(s)), "smoothness",
-                               json_number(s->smoothness), "convexity", json_number(s->convexity));
+                               json_number(s->smoothness), "strong_convexity", json_number(s->convexity));
 
     if (!isnan(s->accuracy))
         json_object_set_new(object, "accuracy", json_real(s->accuracy));

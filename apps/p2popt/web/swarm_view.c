@@ -281,8 +281,8 @@ swarm_view_edges(const swarm_view *self)
 
 /* ---- means */
 
-static const char *const mean_keys[] = { "seconds",        "value",    "residual",         "consensus_distance",
-                                         "bytes_per_node", "accuracy", "validation_value", "validation_accuracy" };
+static const char *const mean_keys[] = { "seconds",        "objective", "optimality",      "consensus_distance",
+                                         "bytes_per_node", "accuracy",  "validation_loss", "validation_accuracy" };
 enum { MEANS = sizeof mean_keys / sizeof *mean_keys };
 
 static void

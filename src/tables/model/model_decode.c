@@ -188,8 +188,9 @@ take_settings(p2p_model *self)
     const int response = choice_of(self->document, "predicts", (const char *const[]){ P2PI_MODEL_RESPONSES, NULL });
     const json_int_t features = json_integer_value(json_object_get(self->document, "feature_count"));
 
-    if (choice_of(self->document, "format", (const char *const[]){ P2PI_MODEL_FORMAT, NULL }) != 0)
-        return refuse("format", "\"" P2PI_MODEL_FORMAT "\"");
+    if (choice_of(self->document, "format", (const char *const[]){ P2PI_MODEL_FORMAT, P2PI_MODEL_FORMAT_1, NULL }) <
+        0)
+        return refuse("format", "\"" P2PI_MODEL_FORMAT "\" or \"" P2PI_MODEL_FORMAT_1 "\"");
     if (choice_of(self->document, "predicts", (const char *const[]){ "relative risk", NULL }) == 0)
         return refuse_study("a Cox model");
     if (json_object_get(self->document, "factors") != NULL)

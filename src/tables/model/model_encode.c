@@ -30,7 +30,7 @@ column_json(const p2p_column *column)
 
     if (column->level_count == 0)
         return json_pack("{s:o, s:o, s:o, s:o}", "name", json_text(column->name), "mean", json_number(column->mean),
-                         "offset", json_number(column->offset), "spread", json_number(column->scale));
+                         "offset", json_number(column->offset), "scale", json_number(column->scale));
     levels = json_array();
     for (size_t i = 0; i < column->level_count; i++)
         json_array_append_new(levels, json_text(column->levels[i]));
@@ -294,12 +294,9 @@ end_json(const p2p_training *t)
 {
     static const char *const ends[] = { NULL, P2PI_MODEL_ENDS };
     const char *end = (size_t)t->end < sizeof ends / sizeof *ends ? ends[t->end] : NULL;
-    json_t *reached =
-        t->reached == P2P_TOLERANCE_NONE ? json_null() : json_boolean(t->reached == P2P_TOLERANCE_REACHED);
 
-    return json_pack("{s:o, s:b, s:o, s:o, s:o, s:I, s:s?}", "f", json_number(t->value), "f_is_estimate",
-                     t->value_is_estimate, "bound", t->bound > 0 ? json_number(t->bound) : json_null(), "tolerance",
-                     json_number(t->tolerance), "reached", reached, "rounds", (json_int_t)t->rounds, "end", end);
+    return json_pack("{s:o, s:b, s:I, s:s?}", "objective", json_number(t->value), "objective_is_estimate",
+                     t->value_is_estimate, "rounds", (json_int_t)t->rounds, "end", end);
 }
 
 /*

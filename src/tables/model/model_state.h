@@ -8,7 +8,9 @@
 #include <jansson.h>
 #include <p2popt/internal/statistics.h>
 
-#define P2PI_MODEL_FORMAT "p2popt model 1"
+#define P2PI_MODEL_FORMAT "p2popt model 2"
+/* Written up to release 0.10. It describes the run with other fields, but the model itself in the same way. */
+#define P2PI_MODEL_FORMAT_1 "p2popt model 1"
 /* The words for p2p_model_kind, p2p_scale, p2p_missing and p2pi_response, and for p2p_end from P2P_END_ROUNDS on. */
 #define P2PI_MODEL_KINDS "none", "linear", "relu", "tanh", "rvfl", "factors"
 #define P2PI_MODEL_SCALES "none", "standard", "range"

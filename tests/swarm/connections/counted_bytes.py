@@ -27,7 +27,7 @@ try:
 finally:
     for node in nodes:
         node.kill()
-reported = sum(result["bytes_out"] for result in results)
+reported = sum(result["bytes_sent"] for result in results)
 passed = sum(forwarder.passed() for forwarder in forwarders)
 print(f"reported: {reported}, in the streams: {passed}")
 sys.exit(abs(reported / passed - 1) > 0.05)

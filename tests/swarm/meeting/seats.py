@@ -156,11 +156,16 @@ def fits(model, tables):
     return all(abs(model["coefficients"][name] - value) < 1e-6 for name, value in zip("abc", optimum(tables)))
 
 
+def has_converged(model):
+    """Whether the model has passed a convergence check, which in continuous mode does not end the run."""
+    return "check" in model or model.get("end") == "tolerance"
+
+
 def has_optimum(site, sites):
     """Whether the site's model has converged, lists exactly these members, and fits their current rows."""
     model = site.model()
     names = {entry["rank"]: entry["name"] for entry in model.get("sites", [])}
-    if not model.get("reached") or {names[rank] for rank in model["members"]} != {other.name for other in sites}:
+    if not has_converged(model) or {names[rank] for rank in model["members"]} != {other.name for other in sites}:
         return False
     return fits(model, [other.rows for other in sites])
 
@@ -360,7 +365,7 @@ def other_columns():
     assert "all 3 seats are taken" in first.run("invite", "--into", "m", "--yes")[1]
     assert first.run("admit", "m", "--remove", guest.name)[0] == 0
     first.admit(write(Site("s2")))
-    until(lambda: second.model()["reached"] and second.model()["members"] == [0, 1, 2])
+    until(lambda: has_converged(second.model()) and second.model()["members"] == [0, 1, 2])
 
 
 def removal():

@@ -146,7 +146,7 @@ START_TEST(long_runs_keep_evenly_spaced_points)
 END_TEST
 
 #define REPLY(neighbours) "{\"state\":\"running\",\"rank\":99,\"neighbours\":[" neighbours "]}"
-#define NEIGHBOUR(state) "{\"state\":\"" state "\",\"why\":\"\",\"bytes_out\":1,\"bytes_in\":2}"
+#define NEIGHBOUR(state) "{\"state\":\"" state "\",\"reason\":\"\",\"bytes_sent\":1,\"bytes_received\":2}"
 
 /*
  * A reply must list exactly the expected number of neighbours, with known states. The rank that it claims is ignored.
