@@ -48,6 +48,12 @@ fit(X, y), p2popt.lab.compare(X), p2popt.Node(s, kind="variational inequality", 
 check "a new name that is taken" becomes a.py 'from p2popt import solve
 fit = solve(X, y)' 'from p2popt import fit as solve
 fit = solve(X, y)'
+check "a claim" becomes a.claim 'measure value value when residual <= 1
+plot    round validation_value
+note    The value is low.' 'measure value objective when optimality <= 1
+plot    round validation_loss
+note    The value is low.'
+check "a JSON field is listed" lists a.sh 'jq .reached model.json' 'a.sh:1: if this is a JSON field of p2popt, write verdict.success'
 check "a removed option is listed" lists a.sh 'p2popt node --delimiter tab' 'a.sh:1: if this is an option of p2popt node'
 check "so is a doubtful setting" lists a.py 'dict(seats=4)' 'a.py:1: if seats is a swarm setting here, write max_nodes'
 check "a missing file is an error" fails absent.sh
