@@ -9,8 +9,10 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 import numpy as np
+import release_0_10
 
 DEFAULTS = {"rounds": 3000, "tolerance": "auto", "transport": "sim"}
+INEXACT = "approximate", "unchecked"  # the outcomes of successful robust runs and training runs
 COSTS = "rounds", "gradients", "bytes"
 RATIO_MAX = 1.5  # of one problem's cost; another seed alone exceeds it for a few sensitive problems
 MEAN_RATIO_MAX = 1.1  # of the geometric mean over the problems
@@ -31,7 +33,7 @@ class Result:
 
     @property
     def is_solved(self) -> bool:
-        return self.outcome in ("converged", "stationary", "approximate")
+        return self.outcome in ("converged", "stationary", *INEXACT)
 
 
 def settings_in(words) -> dict:
@@ -70,8 +72,9 @@ class TableProblem:
 
     def result(self, output: dict) -> Result:
         """If rows are held out, their loss is the error, because the training loss can hide a bad model."""
-        measure = "gap" if output["validation_value"] is None else "validation_value"
-        error, objective = (math.nan if output[key] is None else output[key] for key in (measure, "value"))
+        output = release_0_10.adapt_summary(output)
+        measure = "gap" if output["validation_loss"] is None else "validation_loss"
+        error, objective = (math.nan if output[key] is None else output[key] for key in (measure, "objective"))
         costs = {"rounds": output["rounds"], "bytes": output["bytes_per_node"]}
         return Result(output["verdict"]["outcome"], error, costs, objective=objective)
 
@@ -150,7 +153,7 @@ def regressions_of(old: Result, new: Result) -> list[str]:
         return ["lost"]
     found = [f"more {cost}" for cost, ratio in ratios_of(old, new).items() if ratio > RATIO_MAX]
     before, after = errors_of(old, new)
-    allowed = APPROXIMATE_ERROR_RATIO_MAX if old.outcome == "approximate" else ERROR_RATIO_MAX
+    allowed = APPROXIMATE_ERROR_RATIO_MAX if old.outcome in INEXACT else ERROR_RATIO_MAX
     if after > max(NEGLIGIBLE_ERROR, allowed * before):
         found.append("less accurate")
     return found
