@@ -56,7 +56,7 @@ follow_average(p2p_node *node, const char *path)
 
     while (!leaving && event.kind != P2P_EVENT_END) {
         st = p2p_node_next(node, 0.5, &event);
-        if (st != P2P_OK && st != P2P_ETIMEDOUT)
+        if (st != P2P_OK && st != P2P_EAGAIN)
             break;
         if (event.kind != P2P_EVENT_GRADIENT)
             continue;

@@ -27,9 +27,9 @@ static const char *const type_names[] = {
 static bool
 is_family(size_t family, const char *word)
 {
-    const char *alias = family == LIST_KEYS ? "keys" : p2p_family_name((p2p_family)family);
-
-    return strcmp(word, plurals[family]) == 0 || strcmp(word, alias) == 0;
+    if (strcmp(word, plurals[family]) == 0)
+        return true;
+    return family != LIST_KEYS && strcmp(word, p2p_family_name((p2p_family)family)) == 0;
 }
 
 static int
@@ -237,7 +237,7 @@ json_choice(choice chosen, json_t *list)
 
     if (chosen.family == LIST_KEYS) {
         json_array_append_new(
-            list, json_pack("{s:s, s:o}", "family", "keys", "options", json_options(p2p_swarm_options())));
+            list, json_pack("{s:s, s:o}", "family", "settings", "options", json_options(p2p_swarm_options())));
         return;
     }
     for (size_t i = 0; (entry = member_at(chosen.family, i)) != NULL; i++)

@@ -164,7 +164,8 @@ problem_of(void *user, size_t rank, p2p_problem **out)
     const p2p_problem_definition callbacks = { .size = sizeof callbacks,
                                                .layers = &layer,
                                                .layer_count = 1,
-                                               .flags = problem.family->is_vi ? P2P_PROBLEM_GAME : 0,
+                                               .kind = problem.family->is_vi ? P2P_VARIATIONAL_INEQUALITY
+                                                                             : P2P_MINIMISATION,
                                                .gradient = gradient,
                                                .start = initial_point,
                                                .lower = is_bounded ? lower : NULL };

@@ -58,8 +58,8 @@ typedef struct {
  * and g until it is destroyed. Methods that need Hessians or individual samples are not supported.
  *
  * If the run has a tolerance, as it does by default, the node also requests gradients for its convergence checks; see
- * p2popt-verdict(7). If the configuration sets `rounds` to a number and leaves `tolerance` unset, the tolerance is 0
- * and all rounds are run.
+ * p2popt-verdict(7). It ends as soon as a check passes, so set `tolerance` to 0 if you need all `rounds`, for example
+ * because the objective changes over time.
  */
 typedef struct {
     size_t size; /* sizeof(p2p_loop_config) */

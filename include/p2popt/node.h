@@ -356,10 +356,10 @@ P2P_API int p2p_node_fd(p2p_node *self);
  *
  * @param seconds the timeout, from 0 to INFINITY. A stage that has already started is completed.
  * @param event as for p2p_node_step. It may be NULL, in which case calls after the end of the run return P2P_EINVAL.
- * @return P2P_OK with P2P_EVENT_GRADIENT or a normal P2P_EVENT_END. If event->end is P2P_END_FAILED, the status is a
- *     fatal error as for p2p_node_run. Otherwise you can call again after an error. P2P_ETIMEDOUT means that the
- *     gradient was accepted but the timeout expired. P2P_EDIVERGED means that the gradient was rejected because it is
- *     not finite. P2P_EINVAL means that the call was invalid.
+ * @return P2P_OK with P2P_EVENT_GRADIENT or a normal P2P_EVENT_END; P2P_EAGAIN if the gradient was accepted but the
+ *     timeout expired, so call again; P2P_ENONFINITE if the gradient was rejected because it is not finite, so
+ *     replace it and call again; P2P_EINVAL if the call was invalid. If event->end is P2P_END_FAILED, the status is
+ *     a fatal error as for p2p_node_run.
  */
 P2P_API p2p_status p2p_node_next(p2p_node *self, double seconds, p2p_event *event);
 
@@ -373,7 +373,7 @@ P2P_API p2p_status p2p_node_next(p2p_node *self, double seconds, p2p_event *even
  * afterwards.
  *
  * @param layer the index of the layer, or P2P_ALL_LAYERS for all remaining layers.
- * @return P2P_OK; P2P_EINVAL if the node is not waiting for this layer; P2P_EDIVERGED if the gradient was rejected
+ * @return P2P_OK; P2P_EINVAL if the node is not waiting for this layer; P2P_ENONFINITE if the gradient was rejected
  *     because it is not finite.
  */
 P2P_API p2p_status p2p_node_submit_layer(p2p_node *self, size_t layer);
@@ -433,7 +433,7 @@ P2P_API p2p_status p2p_node_checkpoint(p2p_node *self, const char *path);
  *
  * @param x receives the iterate, and must have the problem's dimension and element type.
  * @param round receives the number of completed rounds, unless it is NULL.
- * @return P2P_OK; P2P_EINVAL if x has the wrong dimension or type; P2P_ETIMEDOUT if no round has completed since this
+ * @return P2P_OK; P2P_EINVAL if x has the wrong dimension or type; P2P_EAGAIN if no round has completed since this
  *     function was first called, in which case try again later; P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_node_copy_iterate(p2p_node *self, p2p_vec x, uint32_t *round);
@@ -464,7 +464,7 @@ enum { P2P_MEAN_MAX = 4096 };
 /**
  * Average a few numbers over the swarm without blocking. Typical uses are losses and batch normalisation statistics.
  *
- * The first call copies and sends the values. Calls then return P2P_ETIMEDOUT until the values of all reachable nodes
+ * The first call copies and sends the values. Calls then return P2P_EAGAIN until the values of all reachable nodes
  * have arrived, which takes about one round per hop. The call that returns P2P_OK overwrites `values` with the means,
  * and the following call starts a new average. All nodes must perform the same sequence of averages, and get bitwise
  * identical results unless a node fails in the meantime.
@@ -474,7 +474,7 @@ enum { P2P_MEAN_MAX = 4096 };
  *
  * @param values `count` numbers between -1e150 and 1e150.
  * @param count from 1 to P2P_MEAN_MAX, and the same at all nodes.
- * @return P2P_OK; P2P_ETIMEDOUT if the result is not ready, so let the node run and call again; P2P_EINVAL if an
+ * @return P2P_OK; P2P_EAGAIN if the result is not ready, so let the node run and call again; P2P_EINVAL if an
  *     argument is out of range or the run has ended; P2P_ENOTSUP in a Byzantine-robust run on a graph that is not
  *     complete; P2P_ENOMEM.
  */
@@ -487,7 +487,7 @@ P2P_API p2p_status p2p_node_mean(p2p_node *self, double *values, size_t count);
  * The mean includes the nodes that call this function for the same gradient, and excludes those that fail, leave, or
  * submit their gradient without calling it. The nodes of a swarm must not mix this function with p2p_node_mean.
  *
- * @param seconds the timeout, from 0 to INFINITY. After P2P_ETIMEDOUT, call again with the same values.
+ * @param seconds the timeout, from 0 to INFINITY. After P2P_EAGAIN, call again with the same values.
  * @return as for p2p_node_mean.
  */
 P2P_API p2p_status p2p_node_wait_mean(p2p_node *self, double *values, size_t count, double seconds);

@@ -14,7 +14,6 @@ extern "C" {
 
 /** Flags for the `flags` member of p2p_problem_definition. */
 enum {
-    P2P_PROBLEM_GAME = 1,      /* a variational inequality: `gradient` evaluates a monotone operator F_i */
     P2P_PROBLEM_CONSENSUS = 2, /* f = 0, so methods need not request gradients */
     P2P_PROBLEM_PROX = 4,      /* has a feasible set or shared regulariser, which the method must support */
     /** A neural network whose inputs are of order 1. If L is unknown, step=auto guesses a step size. */
@@ -54,6 +53,8 @@ typedef struct {
     const p2p_layer *layers;
     size_t layer_count;
     size_t samples; /* number of local samples, or 0 if the objective is not a sum over samples */
+    /** In a variational inequality, `gradient` evaluates a monotone operator F_i. */
+    p2p_problem_kind kind;
     unsigned flags; /* P2P_PROBLEM_* flags */
     /** Store the gradient or operator value at x in g. Returning an error makes the node fail. */
     p2p_status (*gradient)(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g);
@@ -102,12 +103,12 @@ typedef struct p2p_problem p2p_problem;
  * Create a user-defined problem from callbacks.
  *
  * @param out receives the problem, which the caller frees with p2p_problem_destroy, or NULL on error.
- * @param table copied, together with its layers and bounds.
+ * @param definition copied, together with its layers and bounds.
  * @param user passed to every callback.
  * @param type the element type of the vectors that the callbacks receive.
  * @return P2P_OK; P2P_EINVAL if a member is missing or invalid; P2P_EPARSE if `set` is malformed; P2P_ENOMEM.
  */
-P2P_API p2p_status p2p_problem_new_custom(p2p_problem **out, const p2p_problem_definition *table, void *user,
+P2P_API p2p_status p2p_problem_new_custom(p2p_problem **out, const p2p_problem_definition *definition, void *user,
                                           p2p_dtype type);
 /** Free a problem and set the pointer to NULL. *self may be NULL. */
 P2P_API void p2p_problem_destroy(p2p_problem **self);

@@ -1,4 +1,4 @@
-/* Status codes and error messages. */
+/* Status codes, error messages and logging. */
 #ifndef P2POPT_STATUS_H
 #define P2POPT_STATUS_H
 
@@ -29,7 +29,10 @@ extern "C" {
     X(P2P_EREFUSED, -8, "a peer refused this node, or was refused")                                                  \
     X(P2P_ETIMEDOUT, -9, "a deadline has passed")                                                                    \
     X(P2P_EDIVERGED, -10, "the iterates grew beyond any bound")                                                      \
-    X(P2P_EUSER, -11, "a user callback failed")
+    X(P2P_EUSER, -11, "a user callback failed")                                                                      \
+    X(P2P_EAGAIN, -12, "the result is not ready yet; call again")                                                    \
+    X(P2P_ECANCELED, -13, "the application cancelled the call")                                                      \
+    X(P2P_ENONFINITE, -14, "a submitted vector was rejected because it is not finite")
 
 /** The result of a function that can fail: P2P_OK or a negative error code. libp2popt(3) lists the codes. */
 typedef enum {

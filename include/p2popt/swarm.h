@@ -49,17 +49,17 @@ P2P_API void p2p_swarm_destroy(p2p_swarm **self);
 /**
  * Change one setting of a configuration.
  *
- * @param key the name of a setting in p2popt-swarm(5), such as "topology".
+ * @param name the name of a setting in p2popt-swarm(5), such as "topology".
  * @param value the value as it would appear in the file. It is copied.
  * @return P2P_OK; P2P_EINVAL or P2P_EPARSE if the name or value is invalid; P2P_EINVAL if the configuration is
  *     frozen.
  */
-P2P_API p2p_status p2p_swarm_set(p2p_swarm *self, const char *key, const char *value);
+P2P_API p2p_status p2p_swarm_set(p2p_swarm *self, const char *name, const char *value);
 /**
  * Return the value of a setting as text, or NULL if there is no such setting. The string belongs to the
  * configuration, and may change when that is modified.
  */
-P2P_API const char *p2p_swarm_get(const p2p_swarm *self, const char *key);
+P2P_API const char *p2p_swarm_get(const p2p_swarm *self, const char *name);
 
 /**
  * Append a node to a configuration. Nodes get their ranks in the order in which they are added, starting at 0. Both

@@ -83,7 +83,7 @@ class Meeting:
                 self._kept.append(ffi.new("char[]", name.encode()))
                 setattr(self._config, member, self._kept[-1])
         self._set("on_log", lambda _user, level, _rank, line: _say("warning: " * (level <= 1) + text(line)))
-        self._set("on_wait", lambda _user: lib.P2P_EUSER if self._stop[0] else lib.P2P_OK)
+        self._set("on_wait", lambda _user: lib.P2P_ECANCELED if self._stop[0] else lib.P2P_OK)
 
     def invite(
         self, settings: Any, guests: int, seconds: float, approve: Approve | bool | None, send: Callable[[str], None]
@@ -132,7 +132,7 @@ class Meeting:
             answers = self._answers = []
             self._calls.put(lambda: answers.append(bool(decide(*arguments))))
         if not self._answers:
-            return lib.P2P_ETIMEDOUT
+            return lib.P2P_EAGAIN
         return lib.P2P_OK if self._answers[0] else lib.p2p_fail(lib.P2P_EREFUSED, b"this site has declined")
 
     def _run(self, function: Any, *arguments: Any) -> Any:

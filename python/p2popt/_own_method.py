@@ -20,8 +20,8 @@ from ._member import Member, Registration, vector_of
 from ._rounds import NOTHING, Context, Exchange, Gradient, Round
 from .errors import InvalidArgument, check, keep
 
-_TRAITS = {name: getattr(lib, f"P2P_METHOD_{name.upper()}") for name in ("exact", "prox", "push", "robust", "root")}
-_TRAITS["games"] = lib.P2P_METHOD_VI
+_TRAITS = {name: getattr(lib, f"P2P_METHOD_{name.upper()}") for name in ("exact", "prox", "push", "robust", "vi")}
+_TRAITS["root"] = 0  # it sets the member `graph` instead
 
 
 @dataclasses.dataclass(frozen=True)
@@ -48,7 +48,7 @@ class Method(Member):
         traits: any of the following properties of the method.
             "exact": its fixed point is the optimum, so convergence checks end its runs; see p2popt-verdict(7).
             "prox": it keeps x in the problem's feasible set.
-            "games": it solves variational inequalities.
+            "vi": it solves variational inequalities.
             "robust": a robust aggregator protects it, so `max_byzantine` accepts it.
             "push": it supports directed graphs.
             "root": it uses a gather, broadcast or all-reduce, so it defaults to a star or a complete graph.
@@ -271,6 +271,7 @@ def _add(registration: Registration) -> None:
     stage.receive = callback(function, lambda key, m: instances[key].receive(m))
     table = sized("p2p_method", entry=registration.entry, instance_size=registration.entry["param_size"])
     table.traits = sum(_TRAITS[word] for word in registration.properties["traits"])
+    table.graph = lib.P2P_GRAPH_ROOT if "root" in registration.properties["traits"] else lib.P2P_GRAPH_ANY
     table.start, table.end = callback(function, start), callback("void(void *)", end)
     table.stages, table.stage_count, table.compressor = stage, 1, registration.string("identity")
     check(lib.p2p_method_register(table))

@@ -125,7 +125,7 @@ class Averager:
     def _wait(self) -> int:
         while True:
             status = call_node(lib.p2p_averager_wait, self._averager, _SLICE, self._event)
-            if status != lib.P2P_ETIMEDOUT or not lib.p2p_averager_get_progress(self._averager).is_busy:
+            if status != lib.P2P_EAGAIN:
                 check(status)
                 return self._event[0]
             self.swarm.host.wait()

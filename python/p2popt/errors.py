@@ -54,6 +54,7 @@ _CLASSES = {
     lib.P2P_EREFUSED: Refused,
     lib.P2P_ETIMEDOUT: Timeout,
     lib.P2P_EDIVERGED: Diverged,
+    lib.P2P_ENONFINITE: Diverged,
 }
 
 

@@ -341,7 +341,7 @@ class Node:
     def _wait(self, function: Callable[..., int], *arguments: Any) -> None:
         while True:
             status = call_node(function, self._node, *arguments)
-            if status != lib.P2P_ETIMEDOUT or self._event.end:
+            if status != lib.P2P_EAGAIN:
                 return check(status)
             self.swarm.host.wait()
 
@@ -376,7 +376,7 @@ class Node:
     def _read(self, x: np.ndarray) -> bool:
         """Copy the iterate. Return False if no round is complete since the first call."""
         status = lib.p2p_node_copy_iterate(self._node, vector(x, True), ffi.NULL)
-        if status != lib.P2P_ETIMEDOUT:
+        if status != lib.P2P_EAGAIN:
             check(status)
         return status == lib.P2P_OK
 

@@ -32,7 +32,7 @@ class Host:
         return ffi.NULL
 
     def wait(self) -> None:
-        """Called after a function of the node has returned P2P_ETIMEDOUT."""
+        """Called after a function of the node has returned P2P_EAGAIN."""
 
     def compute(self) -> None:
         """Called before the application computes a gradient."""

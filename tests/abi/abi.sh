@@ -55,7 +55,7 @@ check "a last member of the verdict is accepted" accepts verdict.h 's/^} p2p_ver
 check "and of a report and a config" accepts node.h 's/^} p2p_\(report\|node_config\);/double added;\n&/'
 check "and a function" accepts version.h 's/^P2P_API.*/&\nP2P_API int p2p_added(void);/'
 check "and a last constant" accepts verdict.h 's/P2P_PARTIAL$/&, P2P_ADDED/'
-check "and a status" accepts status.h 's/X(P2P_EUSER.*/& X(P2P_EADDED, -99, "")/'
+check "and a status" accepts status.h 's/X(P2P_ENONFINITE.*/& X(P2P_EADDED, -99, "")/'
 check "a member in the middle is refused" refuses verdict.h 's/double tolerance;/double added;\n&/' \
     "p2p_verdict.tolerance at byte 24 is missing"
 cannot_be_recorded() { cp -R "$recorded" copy && chmod -R u+w copy && ! abi record include copy && diff -r "$recorded" copy; }

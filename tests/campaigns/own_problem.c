@@ -77,7 +77,7 @@ problem_of(void *user, size_t rank, p2p_problem **out)
     const p2p_problem_definition table = { .size = sizeof table,
                                            .layers = given.layers,
                                            .layer_count = given.layer_count,
-                                           .flags = given.game ? P2P_PROBLEM_GAME : 0,
+                                           .kind = given.game ? P2P_VARIATIONAL_INEQUALITY : P2P_MINIMISATION,
                                            .gradient = operator_of,
                                            .set = given.set };
 
@@ -130,7 +130,7 @@ continue_loop(loop *self, size_t rank)
         if (!(self->has_ended = event.kind == P2P_EVENT_END))
             operator_of(given.data + rank * doubles_of_a_node(), (p2p_view){ self->x, given.dim, P2P_F64 }, NULL, 0,
                         (p2p_vec){ self->g, given.dim, P2P_F64 });
-    return st == P2P_ETIMEDOUT && event.kind != P2P_EVENT_END ? P2P_OK : st;
+    return st == P2P_EAGAIN ? P2P_OK : st;
 }
 
 static p2p_status

@@ -134,8 +134,8 @@ static const p2p_option options[2] = { { "step", P2P_OPT_STEP, "0.5", "(0", NULL
     .size = sizeof(p2p_method), .entry = { "my-" #id, "a test", "", options, offsetof(outside, up) },                \
     .instance_size = sizeof(outside), .start = id##_start, .stages = id##_stages,                                    \
     .stage_count = sizeof id##_stages / sizeof(p2p_stage)
-static const p2p_method methods[] = { { METHOD(root), .traits = P2P_METHOD_ROOT },
-                                      { METHOD(reduce), .traits = P2P_METHOD_ROOT },
+static const p2p_method methods[] = { { METHOD(root), .graph = P2P_GRAPH_ROOT },
+                                      { METHOD(reduce), .graph = P2P_GRAPH_ROOT },
                                       { METHOD(game), .traits = P2P_METHOD_VI } };
 
 /* ---- problems: node i has the point c_i with entries j + 2 i, and the solution is the mean of these points */
@@ -144,9 +144,9 @@ enum { NODES = 5, DIM = 32, HALF = DIM / 2 };
 
 typedef struct {
     const char *method, *topology, *compressor, *transport;
-    unsigned problem; /* P2P_PROBLEM_GAME or 0 */
-    double error;     /* maximum error of an entry */
-    double bits;      /* maximum bits that a node sends per entry and round; 0: no limit */
+    p2p_problem_kind problem;
+    double error; /* maximum error of an entry */
+    double bits;  /* maximum bits that a node sends per entry and round; 0: no limit */
 } example;
 
 typedef struct {
@@ -187,7 +187,7 @@ problem_of(void *user, size_t rank, p2p_problem **out)
     const p2p_problem_definition f = { .size = sizeof f,
                                        .layers = game ? players : &whole,
                                        .layer_count = game ? 2 : 1,
-                                       .flags = game,
+                                       .kind = game ? P2P_VARIATIONAL_INEQUALITY : P2P_MINIMISATION,
                                        .gradient = game ? rotation : gradient,
                                        .smoothness = 1 };
 
@@ -220,7 +220,7 @@ static const example examples[] = {
     { "my-cold", NULL, "qinf:bits=4", "sim", 0, 1e-9, 10 },
     { "my-root:step=0.1", NULL, "topk:k=8", "sim", 0, 1e-9, 24 },
     { "my-reduce", NULL, "identity", "sim", 0, 1e-9, 0 },
-    { "my-game", "star", "identity", "sim", P2P_PROBLEM_GAME, 1e-9, 0 },
+    { "my-game", "star", "identity", "sim", P2P_VARIATIONAL_INEQUALITY, 1e-9, 0 },
 };
 
 START_TEST(every_node_reaches_the_solution)

@@ -288,7 +288,7 @@ attend(size_t rank)
         if ((st = p2p_averager_wait(averagers[rank], 0, &event)) == P2P_OK)
             st = use_event(rank, event);
     }
-    if (st == P2P_OK || st == P2P_ETIMEDOUT)
+    if (st == P2P_OK || st == P2P_EAGAIN)
         return;
     require((st == P2P_EREFUSED || (st == P2P_EPROTO && is_forged)) && p2pi_text_is_printable(p2p_last_error()));
     p2p_averager_destroy(&averagers[rank]);

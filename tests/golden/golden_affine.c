@@ -26,7 +26,7 @@ golden_affine_open(p2p_problem **out, golden_affine *operator, double * numbers,
     const p2p_problem_definition table = { .size = sizeof table,
                                            .layers = &layer,
                                            .layer_count = 1,
-                                           .flags = P2P_PROBLEM_GAME,
+                                           .kind = P2P_VARIATIONAL_INEQUALITY,
                                            .gradient = operator_at,
                                            .set = set };
 

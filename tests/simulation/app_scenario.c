@@ -137,8 +137,7 @@ attend(void *user, size_t rank)
         return P2P_OK;
     if (self->cluster.node[rank] == NULL)
         st = start(self, rank);
-    if (st == P2P_OK && (st = p2p_node_next(self->cluster.node[rank], 0, &event)) == P2P_ETIMEDOUT &&
-        p2p_node_end(self->cluster.node[rank]) == P2P_END_NONE)
+    if (st == P2P_OK && (st = p2p_node_next(self->cluster.node[rank], 0, &event)) == P2P_EAGAIN)
         return P2P_OK;
     if (st == P2P_EREFUSED && self->trouble.exits && rank == self->trouble.leaver && p->steps == 0) {
         cluster_log(&self->cluster, rank, "%s", p2p_last_error());

@@ -151,7 +151,7 @@ make_problems(void)
                                      .layers = &layer,
                                      .layer_count = 1,
                                      .gradient = gradient,
-                                     .flags = trial.is_vi ? P2P_PROBLEM_GAME : 0 };
+                                     .kind = trial.is_vi ? P2P_VARIATIONAL_INEQUALITY : P2P_MINIMISATION };
     double local[LARGE_DIM];
 
     table.samples = trial.features & SKIPS ? SAMPLES : 0;

@@ -86,7 +86,7 @@ problem_of(void *user, size_t rank, p2p_problem **out)
         .size = sizeof table, .layers = &self->layer, .layer_count = 1, .gradient = gradient
     };
 
-    table.flags = self->kind == GAME ? P2P_PROBLEM_GAME : 0;
+    table.kind = self->kind == GAME ? P2P_VARIATIONAL_INEQUALITY : P2P_MINIMISATION;
     if (self->kind == DECLARED) {
         table.smoothness = 1.75;
         table.strong_convexity = 1.0 / 22;

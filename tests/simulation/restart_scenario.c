@@ -101,7 +101,7 @@ problem_of(void *user, size_t rank, p2p_problem **out)
     *site = (restart_site){ .rank = rank, .is_vi = self->kind == GAME };
     if (self->kind >= BUDGETS)
         return p2p_problem_new_coupled(out, self->kind == BUDGETS ? &budgets : &copies, site);
-    table.flags = self->kind == GAME ? P2P_PROBLEM_GAME : 0;
+    table.kind = self->kind == GAME ? P2P_VARIATIONAL_INEQUALITY : P2P_MINIMISATION;
     if (self->kind == DECLARED) {
         table.smoothness = 1.75;
         table.strong_convexity = 0.1;

@@ -51,7 +51,8 @@ problem_of(void *user, size_t rank, p2p_problem **out)
                                            .layers = &layer,
                                            .layer_count = 1,
                                            .gradient = gradient,
-                                           .flags = self->problem == SLOW_VI ? P2P_PROBLEM_GAME : 0 };
+                                           .kind = self->problem == SLOW_VI ? P2P_VARIATIONAL_INEQUALITY
+                                                                            : P2P_MINIMISATION };
 
     self->sites[rank] = (slow_site){ .rank = rank,
                                      .problem = self->problem,

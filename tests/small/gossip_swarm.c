@@ -56,7 +56,7 @@ chain_new(p2p_problem **out, size_t nodes, size_t rank)
         .size = sizeof table,
         .layers = &layer,
         .layer_count = 1,
-        .flags = chain.is_vi ? P2P_PROBLEM_GAME : 0,
+        .kind = chain.is_vi ? P2P_VARIATIONAL_INEQUALITY : P2P_MINIMISATION,
         .gradient = chain_operator,
     };
 

@@ -29,6 +29,8 @@ check "the step size of byz-ef21 falls" falls --topology complete --max-byzantin
 check "so does that of robust-choco" falls --method robust-choco
 check "a given step size stays" stays --method cold --lr 0.1
 check "a published method keeps its rule" stays --method lead
+spans_the_run() { run $heart --rounds 70 "$@" && said run.json total=70; }
+check "a schedule spans the run by default" spans_the_run --method cold:schedule=cosine
 check "a schedule may end before the run" run $heart --rounds 50 --method cold:schedule=cosine,total=20
 
 has_no_use() { "$P2POPT" "$@" --nodes 4 $heart --step 0.1 2>err; is $? 2 status && said err "step 0.1: "; }

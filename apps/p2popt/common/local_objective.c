@@ -89,7 +89,7 @@ local_objective_first(const p2p_objective *self)
 bool
 local_objective_is_vi(const p2p_objective *self)
 {
-    return (p2p_problem_flags(local_objective_first(self)) & P2P_PROBLEM_GAME) != 0;
+    return (p2p_problem_flags(local_objective_first(self)) & P2P_PROBLEM_VI) != 0;
 }
 
 static p2p_status

@@ -38,7 +38,7 @@ read_answer(void)
     char line[256] = "";
 
     if (poll(&(struct pollfd){ .fd = terminal, .events = POLLIN }, 1, 0) <= 0)
-        return P2P_ETIMEDOUT;
+        return P2P_EAGAIN;
     if (read(terminal, line, sizeof line - 1) <= 0) {
         dialogue_interrupt();
         return P2P_EREFUSED;
@@ -47,7 +47,7 @@ read_answer(void)
     line[strcspn(line, " \t\r\n")] = '\0';
     if (strcasecmp(line, "y") == 0 || strcasecmp(line, "yes") == 0)
         return P2P_OK;
-    return strcasecmp(line, "n") == 0 || strcasecmp(line, "no") == 0 ? P2P_EREFUSED : P2P_ETIMEDOUT;
+    return strcasecmp(line, "n") == 0 || strcasecmp(line, "no") == 0 ? P2P_EREFUSED : P2P_EAGAIN;
 }
 
 p2p_status

@@ -16,7 +16,7 @@ bool dialogue_open(bool stdin_is_used);
 /**
  * Print a question unless `again` is true, and look for its answer.
  *
- * @return P2P_OK: yes; P2P_ETIMEDOUT: no answer yet; P2P_EREFUSED: no, or there is no terminal. No error is recorded.
+ * @return P2P_OK: yes; P2P_EAGAIN: no answer yet; P2P_EREFUSED: no, or there is no terminal. No error is recorded.
  */
 p2p_status dialogue_ask(bool again, const char *format, ...) P2P_PRINTF(2, 3);
 

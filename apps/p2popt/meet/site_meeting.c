@@ -100,7 +100,7 @@ on_wait(void *user)
     }
     if (signals_stopped() == SIGINT && invites)
         return p2p_fail(P2P_EREFUSED, "stopped before the swarm was complete: the tickets are void");
-    return signals_stopped() ? p2p_fail(P2P_EUSER, "stopped before the swarm was complete") : P2P_OK;
+    return signals_stopped() ? p2p_fail(P2P_ECANCELED, "stopped before the swarm was complete") : P2P_OK;
 }
 
 static void
@@ -279,7 +279,7 @@ site_meeting_end(site_meeting *self, p2p_swarm **swarm, p2p_status status)
     if (status == P2P_OK && *swarm != NULL) {
         status = write_folder(self, *swarm);
         if (status != P2P_OK || signals_stopped())
-            withdraw(self, *swarm, status != P2P_OK ? status : P2P_EUSER);
+            withdraw(self, *swarm, status != P2P_OK ? status : P2P_ECANCELED);
     }
     if (status == P2P_OK || access(self->folder.journal, F_OK) != 0)
         forget_meeting(self);
@@ -344,7 +344,7 @@ site_meeting_run_node(site_meeting *self)
         node->listen_fd = self->meeting.listen_fd;
     print_restart(self);
     if (signals_stopped()) /* while the last messages of the meeting were on their way */
-        return command_failure(self->cmd, p2p_fail(P2P_EUSER, "stopped before the node started"));
+        return command_failure(self->cmd, p2p_fail(P2P_ECANCELED, "stopped before the node started"));
     progress_postpone();
     return node_command_run(node);
 }

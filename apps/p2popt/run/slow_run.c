@@ -69,7 +69,7 @@ condition_number(const slow_run *run)
             least += convexity / (double)run->count;
         largest = fmax(largest, smoothness);
     }
-    if (dim <= DENSE_MAX && !(p2p_problem_flags(run->parts[0]) & P2P_PROBLEM_GAME))
+    if (dim <= DENSE_MAX && !(p2p_problem_flags(run->parts[0]) & P2P_PROBLEM_VI))
         least = fmax(least, curvature_at_solution(run, dim));
     return least > 0 ? largest / least : INFINITY;
 }
@@ -152,7 +152,7 @@ static bool
 has_exact_method(const slow_run *run)
 {
     const unsigned unsuited =
-        P2P_PROBLEM_GAME | P2P_PROBLEM_CONSENSUS | P2P_PROBLEM_NEURAL_NETWORK | P2P_PROBLEM_NONCONVEX;
+        P2P_PROBLEM_VI | P2P_PROBLEM_CONSENSUS | P2P_PROBLEM_NEURAL_NETWORK | P2P_PROBLEM_NONCONVEX;
 
     if ((p2p_problem_flags(run->parts[0]) & unsuited) || has_minibatches(run) ||
         (p2p_swarm_spec(run->swarm, "channel")->traits & P2P_SPEC_NOISY))

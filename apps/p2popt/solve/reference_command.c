@@ -266,7 +266,7 @@ write_results(const solution *s, const solve_request *r)
 static bool
 has_residual(const solution *s)
 {
-    return (p2p_problem_flags(s->parts[0]) & (P2P_PROBLEM_GAME | P2P_PROBLEM_PROX)) != 0;
+    return (p2p_problem_flags(s->parts[0]) & (P2P_PROBLEM_VI | P2P_PROBLEM_PROX)) != 0;
 }
 
 static double

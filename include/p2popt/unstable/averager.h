@@ -121,9 +121,8 @@ typedef enum {
  * P2P_TASK_SYNC and P2P_TASK_LEAVE.
  *
  * @param seconds the timeout, from 0 to INFINITY.
- * @return P2P_OK if *event was set; P2P_ETIMEDOUT, after which you can call again if p2p_averager_get_progress still
- *     reports `is_busy`; P2P_EINVAL if no task is in progress. All other errors are fatal. They are those of
- *     p2p_node_run, P2P_EPROTO, and P2P_EREFUSED if the other nodes left before this one obtained their model.
+ * @return P2P_OK if *event was set; P2P_EAGAIN if the timeout expired; P2P_EINVAL if no task is in progress. All
+ *     other errors are fatal. They are those of p2p_node_run, P2P_EPROTO, and P2P_EREFUSED if the other nodes left before this one obtained their model.
  */
 P2P_API p2p_status p2p_averager_wait(p2p_averager *self, double seconds, p2p_averager_event *event);
 

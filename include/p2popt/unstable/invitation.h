@@ -18,7 +18,7 @@ extern "C" {
  *
  * Callbacks run on the calling thread and must return within 8 seconds, or the other sites will consider this one
  * lost. `approve`, `agree` and `confirm` ask for a decision, and return P2P_OK for yes or P2P_EREFUSED for no. If the
- * answer is not known yet, they return P2P_ETIMEDOUT and are soon called again with `again` set to 1. Any other
+ * answer is not known yet, they return P2P_EAGAIN and are soon called again with `again` set to 1. Any other
  * status is an error. Leaving one of them NULL means yes.
  */
 typedef struct {

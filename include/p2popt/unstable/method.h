@@ -205,7 +205,6 @@ enum {
     P2P_METHOD_PUSH = 16,
     P2P_METHOD_RANGE =
         32, /* accepts P2P_COMPRESSOR_ABSOLUTE compressors, with a range of 1 unless p2p_collective_set_range sets it */
-    P2P_METHOD_PAIRS = 64,              /* requires each node to receive from at most one other node per round */
     P2P_METHOD_EXACT_IF_LOSSLESS = 512, /* its fixed point is the optimum if all compressors are lossless */
     /**
      * Enables automatic tuning. Before round 0, a node may run additional instances of the method on a surrogate
@@ -238,10 +237,18 @@ enum {
      */
     P2P_METHOD_ROBUST = 32768,
     /** The method sends Hessians or sketches of them. They reveal more than gradients, and need `second-order`. */
-    P2P_METHOD_SECOND_ORDER = 1 << 16,
-    /** The method uses a gather, broadcast or all-reduce, so its default topology is a star or a complete graph. */
-    P2P_METHOD_ROOT = 1 << 17
+    P2P_METHOD_SECOND_ORDER = 1 << 16
 };
+
+/** The graphs that a method accepts with its default options. They determine its default topology. */
+typedef enum {
+    P2P_GRAPH_ANY,
+    P2P_GRAPH_FLAT, /* any, but an iteration takes two rounds for each level of its spanning tree */
+    P2P_GRAPH_SUMS, /* a ring, a star or a complete graph, as for an all-reduce */
+    P2P_GRAPH_ROOT, /* a star or a complete graph, as for a gather or a broadcast */
+    P2P_GRAPH_STAR,
+    P2P_GRAPH_PAIRS /* each node receives from at most one other node per round; other graphs are rejected */
+} p2p_graph_requirement;
 
 /** A method's own assessment of its iterate. Except with P2P_METHOD_COUPLED, it must be the same at all nodes. */
 typedef struct {
@@ -266,6 +273,7 @@ typedef struct {
     size_t size;              /* sizeof(p2p_method) */
     p2p_component_info entry; /* name, help text and options */
     unsigned traits;          /* P2P_METHOD_* flags */
+    p2p_graph_requirement graph;
     /**
      * The size in bytes of the instance, which the engine allocates, zeroes and passes to the callbacks as `self`.
      * Its first entry.param_size bytes receive the parsed options, and must begin with a p2p_method_options.

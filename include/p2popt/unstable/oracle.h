@@ -10,6 +10,8 @@ extern "C" {
 
 /** Return the number of local samples, or 0 if the problem is not a sum over samples. */
 P2P_API size_t p2p_problem_samples(const p2p_problem *self);
+/** The flag by which p2p_problem_flags reports the kind P2P_VARIATIONAL_INEQUALITY. */
+enum { P2P_PROBLEM_VI = 1 };
 /** Return the problem's P2P_PROBLEM_* flags. */
 P2P_API unsigned p2p_problem_flags(const p2p_problem *self);
 /**

@@ -2,7 +2,7 @@
  * A discrete-event network simulator that the application steps itself. Unlike p2p_swarm_run, it supports nodes with
  * an application-driven loop.
  *
- * Only p2p_simulator_step advances the virtual clock. A node function that would block returns P2P_ETIMEDOUT
+ * Only p2p_simulator_step advances the virtual clock. A node function that would block returns P2P_EAGAIN
  * immediately, and the application should then step the simulator and retry. The same sequence of calls always
  * produces the same results and times.
  *

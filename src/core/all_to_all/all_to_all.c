@@ -180,7 +180,7 @@ advance(p2pi_all_to_all *self, double seconds, p2pi_all_to_all_state *state, boo
     self->unsent = self->awaits ? 0 : self->unsent;
     self->awaits = false;
     st = p2p_node_next(self->node, fmin(seconds, longest_wait), &event);
-    *is_idle = st == P2P_ETIMEDOUT && event.end == P2P_END_NONE;
+    *is_idle = st == P2P_EAGAIN;
     if (close_hop(self))
         *state = P2PI_ALL_TO_ALL_CLOSED;
     else if (event.end != P2P_END_NONE)

@@ -43,7 +43,7 @@ typedef struct {
 bool
 p2pi_vi_step_supports(const p2p_problem *problem)
 {
-    if (!(problem->flags & P2P_PROBLEM_GAME) || !p2pi_set_is_preconditionable(problem))
+    if (!(problem->flags & P2P_PROBLEM_VI) || !p2pi_set_is_preconditionable(problem))
         return false;
     for (size_t i = 0; i < problem->domain.count; i++)
         if (problem->domain.parts[i].limits.l1 > 0)

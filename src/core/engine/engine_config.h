@@ -32,6 +32,7 @@ typedef struct {
     const char *compressor;          /* spec; NULL or "auto": none is configured */
     const char *channel;             /* spec; NULL: none */
     p2p_batch batch;
+    size_t rounds;                /* the default length of a step size schedule */
     size_t noisy_rounds;          /* as in p2p_run_info */
     double smoothness, convexity; /* agreed over the swarm; 0: unknown */
     const p2pi_scales *scales;    /* column scaling, to whose variables the two constants refer; NULL: none */

@@ -6,6 +6,15 @@
 
 #include <math.h>
 
+void
+p2pi_schedule_resolve(p2p_step_schedule *self, size_t rounds)
+{
+    static const double TOTAL_MAX = 1e9; /* as in the option table, so that the printed parameters can be parsed */
+
+    if (self->total == P2P_AUTO_INT && (self->kind == P2P_SCHEDULE_COSINE || self->kind == P2P_SCHEDULE_POLY))
+        self->total = (int64_t)fmin(fmax((double)rounds, 1), TOTAL_MAX);
+}
+
 /* Returns the step size in round t without the warm-up; s is the completed fraction of the schedule. */
 static double
 shape(const p2p_step_schedule *self, double lr, double t)

@@ -13,6 +13,8 @@
 
 #include <p2popt/unstable/method.h>
 
+/** Let a cosine or poly schedule whose length is auto span a run of this many rounds. */
+void p2pi_schedule_resolve(p2p_step_schedule *self, size_t rounds);
 double p2pi_schedule_at(const p2p_step_schedule *self, double lr, uint32_t round);
 
 #endif

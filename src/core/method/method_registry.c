@@ -44,11 +44,11 @@ p2pi_method_is_built_in(const p2p_method *table)
     return false;
 }
 
-p2pi_graph_need
+p2p_graph_requirement
 p2pi_method_graph_need(const p2p_method *table)
 {
-    static const p2pi_graph_need needs[] = {
-#define P2P_METHOD(name, graph, evidence) P2PI_GRAPH_##graph,
+    static const p2p_graph_requirement needs[] = {
+#define P2P_METHOD(name, graph, evidence) P2P_GRAPH_##graph,
 #include "methods.def"
 #undef P2P_METHOD
     };
@@ -56,9 +56,7 @@ p2pi_method_graph_need(const p2p_method *table)
     for (size_t i = 0; i < BUILT_IN; i++)
         if (built_in[i] == table)
             return needs[i];
-    if (table->traits & P2P_METHOD_ROOT)
-        return P2PI_GRAPH_ROOT;
-    return table->traits & P2P_METHOD_PAIRS ? P2PI_GRAPH_PAIRS : P2PI_GRAPH_ANY;
+    return table->graph;
 }
 
 /* The labels of methods.def. A repository must belong to an author of the paper. */
@@ -98,6 +96,9 @@ check_table(const p2p_method *table)
         return p2p_fail(P2P_EINVAL,
                         "method vtable \"%s\": entry.param_size %zu is less than sizeof(p2p_method_options) = %zu",
                         name, table->entry.param_size, sizeof(p2p_method_options));
+    if ((unsigned)table->graph > P2P_GRAPH_PAIRS)
+        return p2p_fail(P2P_EINVAL, "method vtable \"%s\": graph %d: expected a P2P_GRAPH_* constant", name,
+                        (int)table->graph);
     if (table->instance_size < table->entry.param_size)
         return p2p_fail(P2P_EINVAL, "method vtable \"%s\": instance_size %zu is less than entry.param_size %zu", name,
                         table->instance_size, table->entry.param_size);

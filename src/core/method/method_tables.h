@@ -49,7 +49,7 @@ enum { P2PI_METHOD_SCALES = 1 << 30 };
                  schedule.every),                                                                                    \
         P2PI_FRACTION("factor", "0.1", "factor of each reduction, with schedule=step", p2p_method_options,           \
                       schedule.factor),                                                                              \
-        P2PI_INT("total", "1000", "1", "1e9", "rounds until the final step size, with cosine or poly",               \
+        P2PI_INT("total", "auto", "1", "1e9", "rounds until the final step size, with cosine or poly",               \
                  p2p_method_options, schedule.total),                                                                \
         P2PI_REAL("least", "0", "0", NULL, "final step size, with cosine or poly", p2p_method_options,               \
                   schedule.least),                                                                                   \

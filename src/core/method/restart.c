@@ -10,7 +10,7 @@ enum { USUAL = 500 }; /* rounds between restarts; chosen empirically */
 static bool
 restarts_help(const p2p_method_context *m)
 {
-    const unsigned both = P2P_PROBLEM_GAME | P2P_PROBLEM_PROX;
+    const unsigned both = P2P_PROBLEM_VI | P2P_PROBLEM_PROX;
 
     return (p2p_problem_flags(m->problem) & both) == both && !(m->setting->convexity > 0);
 }

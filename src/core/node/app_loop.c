@@ -41,12 +41,12 @@ static p2p_status
 make_problem(p2pi_app_loop *self, const p2p_loop_config *own)
 {
     const p2p_layer whole = { .name = "x", .rows = own->x.dim, .cols = 1, .offset = 0, .flags = 0 };
-    const bool is_vi = own->kind == P2P_VARIATIONAL_INEQUALITY;
     /* Without a gradient buffer, the application updates x in place (P2P_PROBLEM_PSEUDO_GRADIENT). */
-    const unsigned flags = (is_vi ? P2P_PROBLEM_GAME : 0) | (own->g.data == NULL ? P2P_PROBLEM_PSEUDO_GRADIENT : 0);
+    const unsigned flags = own->g.data == NULL ? P2P_PROBLEM_PSEUDO_GRADIENT : 0;
     const p2p_problem_definition table = { .size = sizeof table,
                                            .layers = own->layer_count > 0 ? own->layers : &whole,
                                            .layer_count = own->layer_count > 0 ? own->layer_count : 1,
+                                           .kind = own->kind,
                                            .flags = flags,
                                            .gradient = refuse_gradient,
                                            .smoothness = own->smoothness,
@@ -174,7 +174,7 @@ check_layer(const p2pi_app_loop *self, const p2p_layer *layer)
 
     if (bad == given.dim)
         return P2P_OK;
-    return p2p_fail(P2P_EDIVERGED, "application-driven loop: the gradient is not finite in layer %s, entry %zu",
+    return p2p_fail(P2P_ENONFINITE, "application-driven loop: the gradient is not finite in layer %s, entry %zu",
                     layer->name, bad);
 }
 

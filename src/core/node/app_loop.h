@@ -32,7 +32,7 @@ p2p_view p2pi_app_loop_give_point(p2pi_app_loop *self);
 bool p2pi_app_loop_awaits_all(const p2pi_app_loop *self);
 /** Returns true if the application has reported some layers of a gradient, but not all. */
 bool p2pi_app_loop_is_partial(const p2pi_app_loop *self);
-/** Pass a layer of the gradient to the machine. P2P_ALL_LAYERS: all awaited layers. P2P_EINVAL, P2P_EDIVERGED. */
+/** Pass a layer of the gradient to the machine. P2P_ALL_LAYERS: all awaited layers. P2P_EINVAL, P2P_ENONFINITE. */
 p2p_status p2pi_app_loop_take(p2pi_app_loop *self, size_t layer, p2pi_machine *machine);
 
 #endif

@@ -39,7 +39,7 @@ static p2p_status
 copy_out(p2pi_snapshot *self, p2p_vec x)
 {
     if (self->x.dim == 0)
-        return p2p_fail(P2P_ETIMEDOUT,
+        return p2p_fail(P2P_EAGAIN,
                         "the sites have not agreed on their columns yet: call p2p_node_copy_iterate again");
     if (x.dim != self->x.dim || x.type != self->x.type)
         return p2p_fail(P2P_EINVAL, "x has %zu entries of %s: expected %zu of %s", x.dim, p2p_dtype_name(x.type),
@@ -47,7 +47,7 @@ copy_out(p2pi_snapshot *self, p2p_vec x)
     if (self->copy == NULL && (self->copy = calloc(x.dim, p2p_dtype_size(x.type))) == NULL)
         return p2pi_fail_memory("node", x.dim * p2p_dtype_size(x.type));
     if (self->x.data == NULL)
-        return p2p_fail(P2P_ETIMEDOUT,
+        return p2p_fail(P2P_EAGAIN,
                         "no round has completed since the first call of p2p_node_copy_iterate: call it again");
     p2p_vec_copy(x, self->x);
     return P2P_OK;

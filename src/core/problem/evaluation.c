@@ -35,7 +35,7 @@ p2pi_problem_unchecked_grad(p2p_problem *self, p2p_view x, const size_t *idx, si
 p2p_status
 p2pi_problem_check_grad(const p2p_problem *self, p2p_view x, p2p_view g)
 {
-    return p2pi_call_finite(self, self->flags & P2P_PROBLEM_GAME ? "the operator" : "the gradient", x, g);
+    return p2pi_call_finite(self, self->flags & P2P_PROBLEM_VI ? "the operator" : "the gradient", x, g);
 }
 
 p2p_status

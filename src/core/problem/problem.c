@@ -27,6 +27,11 @@ p2pi_problem_make_scratch(p2p_problem *self)
     return self->x && self->g ? P2P_OK : P2P_ENOMEM;
 }
 
+enum {
+    DEFINITION_FLAGS = P2P_PROBLEM_CONSENSUS | P2P_PROBLEM_PROX | P2P_PROBLEM_NEURAL_NETWORK |
+                       P2P_PROBLEM_PSEUDO_GRADIENT | P2P_PROBLEM_NONCONVEX | P2P_PROBLEM_STRICTLY_CONVEX
+};
+
 /* Validate the vtable of a user-defined problem. Its layers must be contiguous, and their size must not overflow. */
 static p2p_status
 check_table(const p2p_problem_definition *table)
@@ -35,6 +40,13 @@ check_table(const p2p_problem_definition *table)
 
     if (table->gradient == NULL || table->layers == NULL || table->layer_count == 0)
         return p2p_fail(P2P_EINVAL, "problem vtable: gradient and at least one layer are required");
+    if (table->kind != P2P_MINIMISATION && table->kind != P2P_VARIATIONAL_INEQUALITY)
+        return p2p_fail(P2P_EINVAL,
+                        "problem vtable: kind %d: expected P2P_MINIMISATION or P2P_VARIATIONAL_INEQUALITY",
+                        (int)table->kind);
+    if (table->flags & ~(unsigned)DEFINITION_FLAGS)
+        return p2p_fail(P2P_EINVAL, "problem vtable: flags %#x: expected only flags from p2popt/problem.h",
+                        table->flags);
     if (table->set != NULL && table->prox != NULL)
         return p2p_fail(P2P_EINVAL, "problem vtable: set and prox: expected at most one of them");
     if ((table->lower != NULL || table->upper != NULL) && table->prox != NULL)
@@ -72,7 +84,8 @@ open_set(p2p_problem *self, const p2p_problem_definition *table)
 static p2p_status
 open_table(p2p_problem *self, const p2p_problem_definition *table)
 {
-    self->flags = table->flags | (table->prox != NULL ? P2P_PROBLEM_PROX : 0);
+    self->flags = table->flags | (table->prox != NULL ? P2P_PROBLEM_PROX : 0) |
+                  (table->kind == P2P_VARIATIONAL_INEQUALITY ? P2P_PROBLEM_VI : 0);
     self->samples = table->samples;
     self->smoothness = table->smoothness;
     self->convexity = table->strong_convexity;
@@ -159,7 +172,9 @@ p2pi_problem_of_range(p2p_problem **out, const p2p_problem *whole, size_t from, 
                                      .layers = layers,
                                      .layer_count = 0,
                                      .samples = whole->samples,
-                                     .flags = whole->flags,
+                                     .kind = whole->flags & P2P_PROBLEM_VI ? P2P_VARIATIONAL_INEQUALITY
+                                                                           : P2P_MINIMISATION,
+                                     .flags = whole->flags & DEFINITION_FLAGS,
                                      .gradient = no_gradient };
     p2p_status st;
 
@@ -247,7 +262,7 @@ p2p_problem_entry_name(const p2p_problem *self, size_t k)
 int
 p2p_problem_is_matrix(const p2p_problem *self)
 {
-    return self->data != NULL && (self->vt->traits & P2PI_PROBLEM_VALUES) && (self->flags & P2P_PROBLEM_GAME);
+    return self->data != NULL && (self->vt->traits & P2PI_PROBLEM_VALUES) && (self->flags & P2P_PROBLEM_VI);
 }
 
 void

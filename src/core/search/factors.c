@@ -33,7 +33,7 @@ method_fits(const p2p_method *method)
 static bool
 swarm_fits(const p2pi_engine_config *c)
 {
-    const unsigned other = P2P_PROBLEM_CONSENSUS | (c->table->traits & P2P_METHOD_VI ? 0 : P2P_PROBLEM_GAME);
+    const unsigned other = P2P_PROBLEM_CONSENSUS | (c->table->traits & P2P_METHOD_VI ? 0 : P2P_PROBLEM_VI);
 
     if (c->aggregator != NULL)
         return false;

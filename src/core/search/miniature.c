@@ -130,7 +130,7 @@ choose_shape(p2pi_miniature *self, double diagonal, size_t dim)
                                  .layers = &self->layer,
                                  .type = p2p_problem_type(c->problem),
                                  .consensus = consensus,
-                                 .vi = (p2p_problem_flags(c->problem) & P2P_PROBLEM_GAME) != 0,
+                                 .vi = (p2p_problem_flags(c->problem) & P2P_PROBLEM_VI) != 0,
                                  .spread = 3,
                                  .smoothness = L,
                                  .convexity = consensus ? 1 : fmin(L, fmax(c->convexity, L / CONDITION_MAX)),

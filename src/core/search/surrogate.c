@@ -353,11 +353,12 @@ new_entries(p2pi_surrogate *self)
 static p2p_status
 allocate(p2pi_surrogate *self)
 {
-    const unsigned vi = self->is.vi ? P2P_PROBLEM_GAME : 0, flags = self->is.consensus ? P2P_PROBLEM_CONSENSUS : vi;
+    const bool is_vi = self->is.vi && !self->is.consensus;
     const p2p_problem_definition table = { .size = sizeof table,
                                            .layers = self->is.layers,
                                            .layer_count = self->is.layer_count,
-                                           .flags = flags,
+                                           .kind = is_vi ? P2P_VARIATIONAL_INEQUALITY : P2P_MINIMISATION,
+                                           .flags = self->is.consensus ? P2P_PROBLEM_CONSENSUS : 0,
                                            .gradient = gradient,
                                            .start = self->is.consensus ? start_apart : NULL };
 

@@ -58,10 +58,10 @@ is_useful(const advice_search *self, const p2p_method *method)
             return false;
     if ((method->traits & P2P_METHOD_CONSENSUS) && !(kind & P2P_PROBLEM_CONSENSUS))
         return false;
-    if ((kind & P2P_PROBLEM_CONSENSUS) &&
-        ((method->traits & P2P_METHOD_ROOT) || !(method->traits & (P2P_METHOD_CONSENSUS | P2P_METHOD_EXACT))))
+    if ((kind & P2P_PROBLEM_CONSENSUS) && (p2pi_method_graph_need(method) == P2P_GRAPH_ROOT ||
+                                           !(method->traits & (P2P_METHOD_CONSENSUS | P2P_METHOD_EXACT))))
         return false;
-    if ((method->traits & (P2P_METHOD_VI | P2P_METHOD_ROBUST)) == P2P_METHOD_VI && !(kind & P2P_PROBLEM_GAME))
+    if ((method->traits & (P2P_METHOD_VI | P2P_METHOD_ROBUST)) == P2P_METHOD_VI && !(kind & P2P_PROBLEM_VI))
         return false;
     if ((self->swarm->values.aggregator.traits & P2P_SPEC_ROBUST) && !(method->traits & P2P_METHOD_ROBUST))
         return false;

@@ -69,7 +69,7 @@ p2pi_may_share_moments(const p2pi_configuration *v, const p2p_topology *graph)
 bool
 p2pi_has_unrelated_operators(const p2p_problem *problem)
 {
-    return (problem->flags & P2P_PROBLEM_GAME) && p2pi_problem_is_built_in(problem) && !problem->is_shared_vi;
+    return (problem->flags & P2P_PROBLEM_VI) && p2pi_problem_is_built_in(problem) && !problem->is_shared_vi;
 }
 
 p2p_status
@@ -247,7 +247,7 @@ p2pi_max_byzantine_protects(const p2pi_configuration *v, const p2p_topology *gra
     if (p2p_local_table(problem) != NULL)
         return p2p_fail(P2P_ENOTSUP,
                         "`max-byzantine` cannot protect per-node variables, because no other node can check them");
-    if ((p2p_problem_flags(problem) & P2P_PROBLEM_GAME) && !p2pi_graph_is_complete(graph))
+    if ((p2p_problem_flags(problem) & P2P_PROBLEM_VI) && !p2pi_graph_is_complete(graph))
         return p2p_fail(
             P2P_ENOTSUP,
             "`max-byzantine` cannot protect a variational inequality on topology %s; use topology complete",

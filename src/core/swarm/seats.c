@@ -185,7 +185,8 @@ p2p_swarm_set_admitter(p2p_swarm *self, const char *signing_key)
     if (self == NULL || signing_key == NULL)
         return p2pi_fail_null(__func__);
     if (strlen(signing_key) != KEY_TEXT || sodium_init() < 0)
-        return p2p_fail(P2P_EINVAL, "admitter \"%.80s\": expected a signing key, 40 characters of Z85", signing_key);
+        return p2p_fail(P2P_EINVAL, "`admission-key` \"%.80s\": expected a signing key, 40 characters of Z85",
+                        signing_key);
     randombytes_buf(name, sizeof name);
     snprintf(value.s, sizeof value.s, "%s %08x%08x%08x", signing_key, name[0], name[1], name[2]);
     return p2p_swarm_set(self, "admission-key", value.s);

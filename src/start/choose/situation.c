@@ -63,8 +63,8 @@ flags_of_problem(p2p_problem *problem)
     const unsigned flags = has & P2P_PROBLEM_PROX ? P2PI_IF_PROX : 0;
     const unsigned convex = P2PI_IF_CONVEX | (p2p_problem_dim(problem) <= HESSIAN_DIM_MAX ? P2PI_IF_HESSIAN : 0);
 
-    if (has & (P2P_PROBLEM_CONSENSUS | P2P_PROBLEM_GAME))
-        return flags | (has & P2P_PROBLEM_GAME ? P2PI_IF_VI : P2PI_IF_AVERAGE);
+    if (has & (P2P_PROBLEM_CONSENSUS | P2P_PROBLEM_VI))
+        return flags | (has & P2P_PROBLEM_VI ? P2PI_IF_VI : P2PI_IF_AVERAGE);
     if (traits & P2PI_PROBLEM_PIECEWISE)
         return flags | convex;
     if (traits & P2PI_PROBLEM_SMOOTH)

@@ -82,7 +82,7 @@ consider(void *user, const char *offer, size_t rank, size_t nodes, bool again)
     if (self->step == P2PI_STEP_SETTINGS)
         return p2pi_proposal_agree(&self->proposal);
     if (self->step == P2PI_STEP_EDGES)
-        return p2pi_edge_test_result(&self->edges, &(p2pi_place_set){ { 0 } }) ? P2P_OK : P2P_ETIMEDOUT;
+        return p2pi_edge_test_result(&self->edges, &(p2pi_place_set){ { 0 } }) ? P2P_OK : P2P_EAGAIN;
     P2P_TRY(p2pi_proposal_confirm(&self->proposal));
     if (self->step == P2PI_STEP_MEMBERS)
         return P2P_OK;

@@ -49,6 +49,7 @@ p2pi_trouble
 p2pi_trouble_of(p2p_status status)
 {
     switch (status) {
+    case P2P_ECANCELED:
     case P2P_EUSER:
         return P2PI_TROUBLE_STOPPED;
     case P2P_EREFUSED:

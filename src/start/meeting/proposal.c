@@ -187,14 +187,14 @@ p2pi_proposal_clear(p2pi_meeting_proposal *self)
 
 /* ---- the questions */
 
-/* Ask the application for approval. P2P_ETIMEDOUT means no answer yet, so the next call is marked as a repetition. */
+/* Ask the application for approval. P2P_EAGAIN means no answer yet, so the next call is marked as a repetition. */
 static p2p_status
 ask(p2pi_meeting_proposal *self, p2p_status (*question)(void *, p2p_swarm *, size_t, int), p2p_swarm *swarm)
 {
     const p2p_status st =
         question != NULL ? P2PI_CALLBACK(question(self->meeting->user, swarm, self->rank, self->was_asked)) : P2P_OK;
 
-    self->was_asked = st == P2P_ETIMEDOUT;
+    self->was_asked = st == P2P_EAGAIN;
     return st;
 }
 
@@ -228,7 +228,7 @@ p2pi_proposal_conclude(p2pi_meeting_proposal *self, p2p_swarm **out)
 {
     p2p_status st = p2pi_proposal_confirm(self);
 
-    while (st == P2P_ETIMEDOUT) {
+    while (st == P2P_EAGAIN) {
         P2P_TRY(p2pi_meeting_wait(self->meeting));
         poll(NULL, 0, TICK);
         st = p2pi_proposal_confirm(self);

@@ -329,7 +329,7 @@ approve_guests(reception *self)
                                                               code_of(self, rank).s, self->asked == place->serial);
 
         self->asked = place->serial;
-        if ((self->list.is_approving = st == P2P_ETIMEDOUT))
+        if ((self->list.is_approving = st == P2P_EAGAIN))
             return;
         self->list.changes++;
         place->is_approved = st == P2P_OK;

@@ -21,7 +21,7 @@ typedef struct {
     p2p_peer record;
     size_t rank, nodes; /* with a secret that all guests share. 0: the inviter decides */
     double seconds; /* with such a secret: maximum duration. Else the wait for an inviter that may be away, or 0 */
-    /** Does the guest agree? After P2P_ETIMEDOUT, it is called with again = true. */
+    /** Does the guest agree? After P2P_EAGAIN, it is called with again = true. */
     p2p_status (*consider)(void *user, const char *offer, size_t rank, size_t nodes, bool again);
     void *user;
     const p2pi_edge_test *edges; /* its results go to the inviter. NULL: none */

@@ -177,7 +177,7 @@ describe_shards(p2p_problem *self)
 static bool
 has_raw_columns(const p2p_problem *self)
 {
-    if (!(self->vt->traits & P2PI_PROBLEM_LINEAR) || (self->flags & (P2P_PROBLEM_NONCONVEX | P2P_PROBLEM_GAME)))
+    if (!(self->vt->traits & P2PI_PROBLEM_LINEAR) || (self->flags & (P2P_PROBLEM_NONCONVEX | P2P_PROBLEM_VI)))
         return false;
     return self->data->schema.scale == P2P_SCALE_NONE &&
            (self->data->whole->is_user_table || self->data->whole->read.summary[0] == '\0');

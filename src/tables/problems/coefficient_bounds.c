@@ -74,7 +74,7 @@ reports_other_units(const p2p_problem *self)
 p2p_status
 p2pi_coefficient_bounds_set(p2p_problem *self, const p2p_spec *method)
 {
-    const bool is_linear = (self->vt->traits & P2PI_PROBLEM_LINEAR) && !(self->flags & P2P_PROBLEM_GAME);
+    const bool is_linear = (self->vt->traits & P2PI_PROBLEM_LINEAR) && !(self->flags & P2P_PROBLEM_VI);
     p2pi_prox prox;
     p2p_text set;
 

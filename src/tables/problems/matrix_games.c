@@ -255,7 +255,7 @@ matrix_game_open(p2p_problem *self)
     matrix_game *s = self->state;
 
     P2P_TRY(self->data != NULL ? read_payoffs(self) : draw_payoffs(self));
-    self->flags |= P2P_PROBLEM_GAME;
+    self->flags |= P2P_PROBLEM_VI;
     P2P_TRY(p2pi_problem_layer(self, "rows", s->rows, 1, P2P_LAYER_MAXIMISE));
     P2P_TRY(p2pi_problem_layer(self, "columns", s->own.cols, 1, 0));
     if (self->data != NULL)
@@ -314,7 +314,7 @@ affine_game_open(p2p_problem *self)
 
     if (self->data == NULL)
         return p2p_fail(P2P_EINVAL, "needs a data set with the rows of M and q");
-    self->flags |= P2P_PROBLEM_GAME;
+    self->flags |= P2P_PROBLEM_VI;
     snprintf(notice, sizeof notice, "the file has F(x) = M x + q for %zu variables, with q in its last column", dim);
     P2P_TRY(check_rows(self, dim));
     P2P_TRY(read_matrix(self, dim, self->data->own || self->data->total > dim));

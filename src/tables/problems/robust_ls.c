@@ -47,7 +47,7 @@ robust_open(p2p_problem *self)
 
     s->a = self->data->rows;
     s->a.ones = (int)s->param.intercept;
-    self->flags |= P2P_PROBLEM_GAME;
+    self->flags |= P2P_PROBLEM_VI;
     P2P_TRY(p2pi_problem_layer(self, "x", features_of(self), 1, 0));
     P2P_TRY(p2pi_problem_layer(self, "y", self->data->total, 1, P2P_LAYER_MAXIMISE));
     s->product = p2pi_arena_array(self->arena, 2 * (features_of(self) + self->samples), sizeof *s->product);

@@ -164,7 +164,7 @@ make_layers(p2p_problem *self, size_t m, size_t k, const char *u, const char *v)
 
     s->m = m;
     s->k = k;
-    self->flags |= P2P_PROBLEM_GAME;
+    self->flags |= P2P_PROBLEM_VI;
     if (__builtin_mul_overflow(m, k, &entries))
         return p2p_fail(P2P_EINVAL, "a matrix of %zu x %zu entries does not fit into memory", m, k);
     P2P_TRY(p2pi_problem_layer(self, u, m, 1, 0));

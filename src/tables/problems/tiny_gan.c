@@ -165,7 +165,7 @@ gan_open(p2p_problem *self)
 
     s->p = (size_t)s->param.p;
     self->samples = (size_t)s->param.samples;
-    self->flags |= P2P_PROBLEM_GAME;
+    self->flags |= P2P_PROBLEM_VI;
     self->is_shared_vi = true;
     if (__builtin_mul_overflow(self->samples, s->p, &entries))
         return p2p_fail(P2P_EINVAL, "%zu samples of %zu entries do not fit into memory", self->samples, s->p);

@@ -175,7 +175,7 @@ must_descend(const p2p_problem *problem, const p2p_swarm *swarm)
     if ((p2p_swarm_spec(swarm, "aggregator")->traits & P2P_SPEC_ROBUST) ||
         strcmp(p2p_swarm_get(swarm, "tolerance"), "0") == 0)
         return false;
-    return !(problem->flags & (P2P_PROBLEM_GAME | P2P_PROBLEM_CONSENSUS));
+    return !(problem->flags & (P2P_PROBLEM_VI | P2P_PROBLEM_CONSENSUS));
 }
 
 p2p_status
@@ -295,7 +295,7 @@ p2p_objective_validate(p2p_objective *self, const double *x, double *value, doub
 static bool
 is_vi(const p2p_objective *self)
 {
-    return (p2p_problem_flags(self->problems[0]) & P2P_PROBLEM_GAME) != 0;
+    return (p2p_problem_flags(self->problems[0]) & P2P_PROBLEM_VI) != 0;
 }
 
 p2p_status
@@ -433,7 +433,7 @@ p2pi_objective_no_better(p2p_objective *self, double value, double gap)
     p2p_likeness no_better = P2P_LIKE_NONE;
 
     if (x != NULL && p2p_problem_start(first, (p2p_vec){ x, self->mean.dim, P2P_F64 }) == P2P_OK) {
-        if (p2p_problem_flags(first) & P2P_PROBLEM_GAME)
+        if (p2p_problem_flags(first) & P2P_PROBLEM_VI)
             no_better = gap >= p2pi_objective_gap(self, x, NAN) ? P2P_LIKE_START : P2P_LIKE_NONE;
         else if (p2p_objective_value(self, x, &before) == P2P_OK && value >= before)
             no_better = P2P_LIKE_START;
@@ -462,7 +462,7 @@ reference_gap(p2p_objective *self)
     double *x = calloc(self->mean.dim, sizeof *x), value, gap = NAN;
 
     if (x != NULL && p2p_problem_start(self->mean.parts[0], vec(self->mean.dim, x)) == P2P_OK) {
-        if (p2p_problem_flags(self->mean.parts[0]) & P2P_PROBLEM_GAME)
+        if (p2p_problem_flags(self->mean.parts[0]) & P2P_PROBLEM_VI)
             gap = p2pi_objective_gap(self, x, NAN);
         else if (p2p_objective_value(self, x, &value) == P2P_OK)
             gap = best_constant(self, x, value) - self->optimum;

@@ -19,7 +19,7 @@ run_solver(p2p_objective *self, p2pi_solver_progress *progress, double *x)
     const p2pi_mean_problem *f = &self->mean;
     const unsigned flags = p2p_problem_flags(f->parts[0]);
 
-    if (flags & P2P_PROBLEM_GAME)
+    if (flags & P2P_PROBLEM_VI)
         return p2pi_solve_equilibrium(f, progress, x);
     return flags & P2P_PROBLEM_PROX ? p2pi_solve_proximal(f, progress, x) : p2pi_solve_smooth(f, progress, x);
 }
@@ -27,7 +27,7 @@ run_solver(p2p_objective *self, p2pi_solver_progress *progress, double *x)
 static p2p_status
 value_at(const p2pi_mean_problem *f, const double *x, double *value)
 {
-    if (!(p2p_problem_flags(f->parts[0]) & P2P_PROBLEM_GAME))
+    if (!(p2p_problem_flags(f->parts[0]) & P2P_PROBLEM_VI))
         return p2pi_mean_value(f, x, value);
     if (p2pi_mean_evaluate(f, x, value, NULL, NULL) != P2P_OK)
         *value = NAN;
@@ -70,7 +70,7 @@ p2p_objective_cost_of(const p2p_objective *self)
         gradient += (2 * rows * entries + dim) * operation;
         matrices += rows * entries * entries * (entries < dim ? operation : matrix_operation) + dim * dim * operation;
     }
-    if ((p2p_problem_flags(self->problems[0]) & (P2P_PROBLEM_PROX | P2P_PROBLEM_GAME)) == P2P_PROBLEM_PROX)
+    if ((p2p_problem_flags(self->problems[0]) & (P2P_PROBLEM_PROX | P2P_PROBLEM_VI)) == P2P_PROBLEM_PROX)
         return (p2p_objective_cost){ gradient, PROXIMAL_STEPS * gradient };
     return (p2p_objective_cost){ gradient, NEWTON_STEPS * (3 * gradient + matrices) };
 }

@@ -1,5 +1,6 @@
 #include "applications.h"
 
+#include <p2popt/internal/choice.h>
 #include <poll.h>
 #include <unistd.h>
 
@@ -70,8 +71,13 @@ describe(const char *const *settings)
     ck_ok(p2p_swarm_new(&swarm));
     ck_ok(p2p_swarm_set(swarm, "security", "none"));
     ck_ok(p2p_swarm_set(swarm, "round-timeout", "3600"));
-    for (; *settings != NULL; settings += 2)
+    for (; *settings != NULL; settings += 2) {
+        /* A test that fixes the rounds counts on all of them, unless it sets a tolerance too. */
+        if (strcmp(settings[0], "rounds") == 0 && strcmp(settings[1], "unlimited") != 0 &&
+            !p2p_swarm_is_given(swarm, "tolerance"))
+            ck_ok(p2p_swarm_set(swarm, "tolerance", "0"));
         ck_ok(p2p_swarm_set(swarm, settings[0], settings[1]));
+    }
     for (size_t i = 0; i < NODES; i++) {
         /* A failed test leaves its socket files behind, and another user could not replace them. */
         snprintf(endpoint, sizeof endpoint, "ipc:///tmp/p2popt-api-%d-%d-%zu", (int)getuid(), (int)getpid(), i);

@@ -311,7 +311,7 @@ START_TEST(updates_in_place_and_gradients_do_not_mix)
     ck_ok(open_in_place(&apps[0]));
     ck_ok(open_own(&apps[1]));
     for (size_t i = 0; !refused; i++)
-        ck_assert_int_eq(p2p_node_next(apps[i % 2].node, 0.001, NULL), P2P_ETIMEDOUT);
+        ck_assert_int_eq(p2p_node_next(apps[i % 2].node, 0.001, NULL), P2P_EAGAIN);
 }
 END_TEST
 
@@ -351,7 +351,7 @@ try_next(application *self)
     const p2p_status st = p2p_node_next(self->node, 0.001, &self->event);
 
     ck_assert_int_eq(st, self->event.kind == P2P_EVENT_GRADIENT || self->event.kind == P2P_EVENT_END ? P2P_OK
-                                                                                                     : P2P_ETIMEDOUT);
+                                                                                                     : P2P_EAGAIN);
     if (self->event.kind != P2P_EVENT_GRADIENT)
         return;
     ck_assert_mem_eq(self->event.x.data, self->x, sizeof self->x);
@@ -360,7 +360,7 @@ try_next(application *self)
     if (self->event.round > 0) {       /* until the test for noise has ended, this could be a minibatch to skip */
         compute(self);
         self->g[WIDTH + 2] = INFINITY;
-        ck_fails(p2p_node_next(self->node, 1, NULL), P2P_EDIVERGED, "layer b, entry 2");
+        ck_fails(p2p_node_next(self->node, 1, NULL), P2P_ENONFINITE, "layer b, entry 2");
     }
     compute(self);
     ck_ok(p2p_node_submit_layer(self->node, 1));
@@ -396,12 +396,43 @@ START_TEST(timeouts_and_refused_gradients_do_not_change_the_result)
     DESCRIBE("rounds", "20");
     ck_ok(simulate_callbacks());
     open_all(open_own);
-    ck_fails(p2p_node_next(apps->node, 0, NULL), P2P_ETIMEDOUT, "again");
+    ck_fails(p2p_node_next(apps->node, 0, NULL), P2P_EAGAIN, "again");
     while (!apps[0].event.end || !apps[1].event.end || !apps[2].event.end)
         for (size_t i = 0; i < NODES; i++)
             try_next(&apps[i]);
     check_solutions("cold");
     ck_fails(p2p_node_next(apps->node, 0, NULL), P2P_EINVAL, "has ended");
+}
+END_TEST
+
+static p2p_status
+poll_in_gradient(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
+{
+    (void)user, (void)x, (void)idx, (void)count, (void)g;
+    return p2p_fail(P2P_EAGAIN, "the sensor is not ready");
+}
+
+/* Otherwise a caller that retries on P2P_EAGAIN would never notice that the node has failed. */
+START_TEST(a_fatal_error_never_asks_for_another_call)
+{
+    DESCRIBE("rounds", "20");
+    for (size_t i = 0; i < NODES; i++)
+        apps[i].table.gradient = poll_in_gradient;
+    ck_fails(simulate_callbacks(), P2P_EUSER, "the sensor is not ready");
+}
+END_TEST
+
+START_TEST(a_round_limit_keeps_the_convergence_checks)
+{
+    p2p_verdict verdict = { .size = sizeof verdict };
+
+    DESCRIBE("seed", "1");
+    ck_ok(p2p_swarm_set(swarm, "rounds", "5000"));
+    open_all(_i ? open_own : open_callback);
+    run_until(UINT32_MAX);
+    ck_ok(p2p_node_verdict(apps->node, &verdict));
+    ck_assert_int_eq(apps->event.end, P2P_END_TOLERANCE);
+    ck_assert_int_eq(verdict.outcome, P2P_CONVERGED);
 }
 END_TEST
 
@@ -460,6 +491,8 @@ app_loop_suite(void)
     tcase_add_test(tc, own_loops_share_the_first_model_and_a_mean);
     tcase_add_loop_test(tc, a_blocking_mean_includes_the_nodes_that_ask, 0, 2);
     tcase_add_test(tc, timeouts_and_refused_gradients_do_not_change_the_result);
+    tcase_add_test(tc, a_fatal_error_never_asks_for_another_call);
+    tcase_add_loop_test(tc, a_round_limit_keeps_the_convergence_checks, 0, 2);
     tcase_add_test(tc, time_in_the_application_counts_as_computing);
     tcase_add_test(tc, a_changed_problem_is_solved_from_the_last_state);
     suite_add_tcase(suite, tc);

@@ -37,7 +37,7 @@ START_TEST(a_node_gives_its_own_variables)
     ck_ok(p2p_swarm_add(config.swarm, "ipc://local-variables.socket", NULL));
     ck_ok(p2p_problem_new_coupled(&config.problem, &table, NULL));
     ck_ok(p2p_node_new(&node, &config));
-    ck_assert_int_eq(p2p_node_copy_iterate(node, (p2p_vec){ x, DIM, P2P_F64 }, NULL), P2P_ETIMEDOUT);
+    ck_assert_int_eq(p2p_node_copy_iterate(node, (p2p_vec){ x, DIM, P2P_F64 }, NULL), P2P_EAGAIN);
     while (event.kind != P2P_EVENT_END) {
         ck_ok(p2p_node_step(node, &event));
         ck_assert_uint_eq(event.x.dim, DIM);

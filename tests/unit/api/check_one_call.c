@@ -404,7 +404,7 @@ START_TEST(wrong_problems_are_refused)
         { { sizeof usual, .dim = 2 }, P2P_EINVAL, "gradient is NULL" },
         { { sizeof usual, 2, bowl, .lower = ones, .upper = crossing }, P2P_EINVAL, "entry 1 has the bounds 1 and 0" },
         { { sizeof usual, 2, bowl, .lower = ones, .set = "simplex" }, P2P_EINVAL, "its bounds allow 2 to 2" },
-        { { sizeof usual, 2, bowl, .settings = "rounds 5" }, P2P_EPARSE, "\"rounds\": expected KEY=VALUE" },
+        { { sizeof usual, 2, bowl, .settings = "rounds 5" }, P2P_EPARSE, "\"rounds\": expected NAME=VALUE" },
         { { sizeof usual, 2, bowl, .settings = "round=5" }, P2P_EPARSE, "setting \"round\": unknown" },
     };
     double x[2] = { 0, 0 };
@@ -679,10 +679,10 @@ cancel_real_nodes(double *x, p2p_verdict *verdict)
     st = p2p_solve(&problem, "swarm.yaml", "key-0", x, verdict);
     if (st == P2P_ENOTSUP && strstr(p2p_last_error(), "--with-yaml") != NULL)
         return; /* the small library cannot read configuration files */
-    ck_fails(st, P2P_EUSER, "application cancelled");
+    ck_fails(st, P2P_ECANCELED, "application cancelled");
     cancel[0] = 0;
     ck_assert_int_eq(pthread_create(&thread, NULL, solve_as_node_1, &other), 0);
-    ck_fails(p2p_solve(&endless, "swarm.yaml", "key-0", x, verdict), P2P_EUSER, "application cancelled");
+    ck_fails(p2p_solve(&endless, "swarm.yaml", "key-0", x, verdict), P2P_ECANCELED, "application cancelled");
     __atomic_store_n(&cancel[1], 1, __ATOMIC_RELAXED);
     pthread_join(thread, NULL);
     ck_assert_int_eq(other, P2P_EUSER);
@@ -696,7 +696,7 @@ START_TEST(a_signal_or_a_thread_cancels_the_call)
 
     ck_assert(sigaction(SIGUSR1, &(struct sigaction){ .sa_handler = set_cancel }, NULL) == 0);
     calls = 0;
-    ck_fails(p2p_solve_in_process(&endless, 2, x, &verdict), P2P_EUSER, "application cancelled");
+    ck_fails(p2p_solve_in_process(&endless, 2, x, &verdict), P2P_ECANCELED, "application cancelled");
     cancel_real_nodes(x, &verdict);
     ck_assert(x[0] == 9 && x[1] == 9 && verdict.outcome == P2P_UNCHECKED);
     leave_swarm_folder(&folder);
@@ -758,12 +758,12 @@ END_TEST
 
 static const struct {
     const char *key, *value;
-    unsigned flags;
+    unsigned flags; /* as p2p_problem_flags reports them */
     const char *method;
 } defaults[] = {
     { "seed", "1", 0, "acold:" },
     { "method", "auto", 0, "acold:" },
-    { "method", "auto", P2P_PROBLEM_GAME, "cold-vi:" },
+    { "method", "auto", P2P_PROBLEM_VI, "cold-vi:" },
     { "method", "cold", 0, "cold:" },
     { "batch", "2", 0, "acold:" },
     { "seed", "1", P2P_PROBLEM_PSEUDO_GRADIENT, "cold:" },
@@ -786,7 +786,10 @@ problem_of_row(void *user, size_t rank, p2p_problem **out)
                                            .layers = &layer,
                                            .layer_count = 1,
                                            .samples = 10,
-                                           .flags = defaults[*(int *)user].flags,
+                                           .kind = defaults[*(int *)user].flags & P2P_PROBLEM_VI
+                                                       ? P2P_VARIATIONAL_INEQUALITY
+                                                       : P2P_MINIMISATION,
+                                           .flags = defaults[*(int *)user].flags & ~(unsigned)P2P_PROBLEM_VI,
                                            .gradient = identity,
                                            .smoothness = 1 };
 

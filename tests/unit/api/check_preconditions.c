@@ -150,9 +150,9 @@ END_TEST
 
 START_TEST(nodes_compare_their_flags)
 {
-    tables[2].flags = P2P_PROBLEM_GAME;
-    ck_fails(run("cold-vi"), P2P_EREFUSED, "callback, a game");
-    tables[2].flags = 0;
+    tables[2].kind = P2P_VARIATIONAL_INEQUALITY;
+    ck_fails(run("cold-vi"), P2P_EREFUSED, "callback, a variational inequality");
+    tables[2].kind = P2P_MINIMISATION;
     layers[2].flags = P2P_LAYER_DECAY;
     ck_fails(run("cold"), P2P_EREFUSED, "model differs");
 }

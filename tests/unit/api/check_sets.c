@@ -270,7 +270,7 @@ game_with_prox(void *user, size_t rank, p2p_problem **out)
     const p2p_problem_definition table = { .size = sizeof table,
                                            .layers = pairs,
                                            .layer_count = 2,
-                                           .flags = P2P_PROBLEM_GAME,
+                                           .kind = P2P_VARIATIONAL_INEQUALITY,
                                            .gradient = rotate,
                                            .prox = keep_positive };
 

@@ -27,7 +27,7 @@ work(application *self)
 
     while ((st = p2p_node_next(self->node, INFINITY, &self->event)) == P2P_OK && self->event.end == P2P_END_NONE)
         compute(self);
-    if (st == P2P_ETIMEDOUT && self->event.end == P2P_END_NONE)
+    if (st == P2P_EAGAIN)
         return 0;
     ck_ok(st);
     ck_assert_double_lt(error_of(self->x), 1e-6);

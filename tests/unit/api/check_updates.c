@@ -67,7 +67,7 @@ work(application *self)
     while (self->node != NULL && self->event.end == P2P_END_NONE && !paused[self->config.rank]) {
         const p2p_status st = p2p_node_next(self->node, INFINITY, &self->event);
 
-        if (st == P2P_ETIMEDOUT && self->event.end == P2P_END_NONE)
+        if (st == P2P_EAGAIN)
             return;
         ck_ok(st);
         if (self->event.end == P2P_END_NONE)

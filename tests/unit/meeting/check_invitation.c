@@ -54,7 +54,7 @@ agree(void *user, p2p_swarm *offer, size_t rank, int again)
 
     (void)rank;
     if (!again)
-        return P2P_ETIMEDOUT;
+        return P2P_EAGAIN;
     strcat(self->seeds, p2p_swarm_get(offer, "seed"));
     return self->declines ? p2p_fail(P2P_EREFUSED, "not with me") : P2P_OK;
 }
@@ -178,7 +178,7 @@ refuse_a(void *user, const p2p_peer *guest, const char *code, int again)
     (void)user;
     snprintf(shown_code, sizeof shown_code, "%s", code);
     if (!again)
-        return P2P_ETIMEDOUT;
+        return P2P_EAGAIN;
     return strcmp(guest->name, "a") == 0 ? P2P_EREFUSED : P2P_OK;
 }
 

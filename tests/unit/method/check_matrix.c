@@ -86,7 +86,7 @@ error_of(const matrix_row *row, const look *at)
 
     if (row->method->traits & P2P_METHOD_CONSENSUS)
         return at->squares - (double)t->n * pow(p2p_vec_norm2(mean), 2);
-    if (p2p_problem_flags(t->problems[0]) & P2P_PROBLEM_GAME)
+    if (p2p_problem_flags(t->problems[0]) & P2P_PROBLEM_VI)
         return p2p_vec_distance(mean, (p2p_view){ t->optimum, t->d, P2P_F64 });
     return value_at(t, at->mean) - value_at(t, t->optimum);
 }
@@ -174,7 +174,7 @@ simulate(run *r, const char *compressor)
     ck_ok(p2p_swarm_set(config.swarm, "topology", r->row->topology));
     /* The tolerance of a game limits its relative residual, which is below its error. */
     set_number(config.swarm, "tolerance",
-               r->row->tolerance / (p2p_problem_flags(r->row->t.problems[0]) & P2P_PROBLEM_GAME ? 100 : 1));
+               r->row->tolerance / (p2p_problem_flags(r->row->t.problems[0]) & P2P_PROBLEM_VI ? 100 : 1));
     set_number(config.swarm, "report-every", EVERY);
     set_number(config.swarm, "rounds", EVERY * LOOKS * BLOCKS_MAX + 1);
     for (size_t i = 0; i < r->row->t.n; i++)

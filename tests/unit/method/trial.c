@@ -59,7 +59,7 @@ take_constants(trial *t, size_t i)
 static int
 is_vi(const trial *t)
 {
-    return (p2p_problem_flags(t->problems[0]) & P2P_PROBLEM_GAME) != 0;
+    return (p2p_problem_flags(t->problems[0]) & P2P_PROBLEM_VI) != 0;
 }
 
 /* The largest singular value of the d x d matrix M, by the power method. */

@@ -149,7 +149,7 @@ read_in_the_middle(int i)
         return;
     st = p2p_node_copy_iterate(nodes[i], (p2p_vec){ x, DIM, P2P_F64 }, &round);
     if (!asked++)
-        ck_assert_int_eq(st, P2P_ETIMEDOUT);
+        ck_assert_int_eq(st, P2P_EAGAIN);
     else if (st == P2P_OK)
         ck_assert_uint_eq(round, events[i].round);
 }

@@ -147,7 +147,9 @@ problem_of(void *user, size_t rank, p2p_problem **out)
                                            .layers = &layer,
                                            .layer_count = 1,
                                            .gradient = is_sparse ? ring_of_springs : stiff_operator,
-                                           .flags = trial.problem == SPARSE_MINIMISATION ? 0 : P2P_PROBLEM_GAME };
+                                           .kind = trial.problem == SPARSE_MINIMISATION
+                                                       ? P2P_MINIMISATION
+                                                       : P2P_VARIATIONAL_INEQUALITY };
 
     (void)user, (void)rank;
     return p2p_problem_new_custom(out, &table, NULL, P2P_F64);

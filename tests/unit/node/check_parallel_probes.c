@@ -57,7 +57,7 @@ problem_of(void *user, size_t rank, p2p_problem **problem)
     const p2p_problem_definition table = { .size = sizeof table,
                                            .layers = &layer,
                                            .layer_count = 1,
-                                           .flags = current == VI ? P2P_PROBLEM_GAME : 0,
+                                           .kind = current == VI ? P2P_VARIATIONAL_INEQUALITY : P2P_MINIMISATION,
                                            .gradient = evaluate };
     site *s = &sites[rank];
 

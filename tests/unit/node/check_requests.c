@@ -351,7 +351,7 @@ START_TEST(a_mean_of_too_few_nodes_ends_with_a_warning)
     begin(KEYS(ROBUST));
     for (size_t i = 2; i < N; i++)
         p2pi_sim_run_kill(run, i);
-    ck_assert_int_eq(p2pi_machine_mean(node(1), &values[1], 1), P2P_ETIMEDOUT);
+    ck_assert_int_eq(p2pi_machine_mean(node(1), &values[1], 1), P2P_EAGAIN);
     while (p2pi_machine_mean(node(0), &values[0], 1) != P2P_OK)
         step();
     ck_assert_double_eq(values[0], 3);
@@ -429,10 +429,10 @@ START_TEST(all_of_it_works_on_sockets)
     starts[2] = -1000;
     for (size_t i = 0; i < 3; i++) {
         open_node(i);
-        ck_assert_int_eq(p2p_node_mean(nodes[i], &values[i], 1), P2P_ETIMEDOUT);
+        ck_assert_int_eq(p2p_node_mean(nodes[i], &values[i], 1), P2P_EAGAIN);
     }
     for (size_t i = 0; i < 3; i++) {
-        while (p2p_node_mean(nodes[i], &values[i], 1) == P2P_ETIMEDOUT)
+        while (p2p_node_mean(nodes[i], &values[i], 1) == P2P_EAGAIN)
             step_nodes();
         ck_assert_double_eq(values[i], 3);
     }

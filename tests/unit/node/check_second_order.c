@@ -14,7 +14,7 @@ enum { VECTORS_PER_MESSAGE = 4 };
 
 typedef struct {
     size_t dim;
-    unsigned flags;
+    p2p_problem_kind kind;
     const char *setting;
     double accuracy; /* empirical limit on the error of an entry; a robust aggregator leaves a bias */
 } scenario;
@@ -24,7 +24,7 @@ static const scenario scenarios[] = {
     { .dim = LARGE, .setting = "topology=ring", .accuracy = 1e-5 },
     { .dim = SMALL, .setting = "method=gt", .accuracy = 1e-5 },
     { .dim = SMALL, .setting = "max-byzantine=1", .accuracy = 0.05 },
-    { .dim = SMALL, .flags = P2P_PROBLEM_GAME, .setting = "topology=ring", .accuracy = 1e-3 },
+    { .dim = SMALL, .kind = P2P_VARIATIONAL_INEQUALITY, .setting = "topology=ring", .accuracy = 1e-3 },
 };
 
 static const scenario *current;
@@ -62,7 +62,7 @@ problem_of(void *user, size_t rank, p2p_problem **out)
 {
     const p2p_layer layer = { .name = "x", .rows = current->dim, .cols = 1 };
     const p2p_problem_definition table = {
-        .size = sizeof table, .layers = &layer, .layer_count = 1, .gradient = gradient, .flags = current->flags
+        .size = sizeof table, .layers = &layer, .layer_count = 1, .gradient = gradient, .kind = current->kind
     };
 
     (void)user;

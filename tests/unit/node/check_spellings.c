@@ -135,6 +135,7 @@ static const struct {
     { "admitter", "", "replaced by admission-key" },
     { "every", "2s", "replaced by round-duration" },
     { "layer", "b*=identity", "replaced by layer-compressors" },
+    { "layer-compressors", "b*", "expected LAYER=SPEC" }, /* the new name is validated like the old one */
     { "own-entries", "allow", "replaced by allow-unprotected-variables" },
     { "rounds", "never", "replaced by \"unlimited\"" },
     { "rows", "1,2", "replaced by site-rows" },

@@ -204,7 +204,7 @@ START_TEST(hessian_hvp_and_gradient_agree)
             product[i] = 0;
             for (size_t k = 0; k < d; k++) {
                 product[i] += h[i * d + k] * v[k];
-                if (!(p2p_problem_flags(problem) & P2P_PROBLEM_GAME))
+                if (!(p2p_problem_flags(problem) & P2P_PROBLEM_VI))
                     ck_assert_double_lt(fabs(h[i * d + k] - h[k * d + i]), 1e-14);
             }
         }

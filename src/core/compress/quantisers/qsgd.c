@@ -203,7 +203,7 @@ static const p2p_option qsgd_options[] = { { "levels", P2P_OPT_INT, "16", "1", "
                                            P2PI_OPTIONS_END };
 
 static const p2p_option qinf_options[] = {
-    { "bits", P2P_OPT_INT, "2", "1", "21", "bits per magnitude, for 2^(bits-1) levels", offsetof(qsgd_param, bits) },
+    { "bits", P2P_OPT_INT, "4", "1", "21", "bits per magnitude, for 2^(bits-1) levels", offsetof(qsgd_param, bits) },
     OPTION_BUCKET,
     P2PI_OPTION_ROUND(qsgd_param, "random|near|floor"),
     P2PI_OPTION_CODE(qsgd_param, code),

@@ -198,7 +198,7 @@ start_descent_ascent(basic *self, p2p_method_context *m)
 {
     const double L = m->setting->smoothness, mu = m->setting->convexity;
     const unsigned flags = p2p_problem_flags(m->problem);
-    const bool vi = (flags & P2P_PROBLEM_GAME) && L > 0;
+    const bool vi = (flags & P2P_PROBLEM_VI) && L > 0;
     const double stable = vi && mu > 0 ? 1.5 * mu / L * (1 - self->momentum) / (1 + self->momentum) : INFINITY;
 
     if (vi && mu == 0 && !(flags & P2P_PROBLEM_PROX) && p2p_is_auto(m->step))

@@ -159,4 +159,4 @@ static const p2p_option dgd_options[] = { OPTIONS("auto") }, one_peer_options[] 
 ROW(dgd, "dgd", "DGD / D-PSGD: the baseline; approximate with a constant step size; supports robust aggregators",
     "arXiv:1705.09056", dgd_options, P2P_METHOD_ROBUST, dgd_start);
 ROW(one_peer, "one-peer", "D-PSGD that sends one vector to one node per round", "arXiv:2110.13363", one_peer_options,
-    P2P_METHOD_PAIRS, one_peer_start);
+    0, one_peer_start);

@@ -30,7 +30,7 @@ typedef struct p2pi_means p2pi_means;
 p2pi_means *p2pi_means_new(const p2pi_node_state *node, p2pi_outbox *outbox);
 void p2pi_means_free(p2pi_means *self);
 
-/** Implements p2p_node_mean: start or poll a mean. Returns P2P_ETIMEDOUT while it is incomplete. */
+/** Implements p2p_node_mean: start or poll a mean. Returns P2P_EAGAIN while it is incomplete. */
 p2p_status p2pi_means_get(p2pi_means *self, uint64_t position, double *values, size_t count);
 /** Implements p2p_node_mean_has. */
 bool p2pi_means_has(const p2pi_means *self, size_t rank);

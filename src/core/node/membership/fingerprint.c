@@ -91,7 +91,7 @@ add_user_problem(p2pi_hello *hello, const p2p_problem *problem)
     p2p_text set;
 
     P2P_TRY(p2pi_hello_add(hello, "problem", "%s%s%s", p2p_problem_spec(problem),
-                           flags & P2P_PROBLEM_GAME ? ", a game" : "",
+                           flags & P2P_PROBLEM_VI ? ", a variational inequality" : "",
                            flags & P2P_PROBLEM_NEURAL_NETWORK ? ", a network" : ""));
     p2pi_problem_set_summary(problem, &set);
     return p2pi_hello_add(hello, "set or regulariser", "%s", set.s);

@@ -113,7 +113,7 @@ dim_of(const p2pi_josephy_newton *self)
 static bool
 is_minimisation(const p2pi_josephy_newton *self)
 {
-    return !(self->jacobian->problem->flags & P2P_PROBLEM_GAME);
+    return !(self->jacobian->problem->flags & P2P_PROBLEM_VI);
 }
 
 static double

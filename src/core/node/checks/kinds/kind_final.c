@@ -68,7 +68,7 @@ p2pi_checker_note_start(p2pi_checker *self, p2p_view x)
 {
     if (self == NULL)
         return;
-    if (p2pi_problem_is_built_in(self->problem) && !(self->problem->flags & P2P_PROBLEM_GAME))
+    if (p2pi_problem_is_built_in(self->problem) && !(self->problem->flags & P2P_PROBLEM_VI))
         self->final->start_loss = (p2pi_score){ p2pi_own_value(self->problem, x), self->problem->weight };
     if (self->final->start.data == NULL)
         return;

@@ -64,7 +64,7 @@ p2pi_scores_at(p2p_problem *problem, p2p_problem *validation, p2p_view x, p2p_ve
     p2pi_scores scores = { 0 };
     double loss;
 
-    if (problem->flags & P2P_PROBLEM_GAME)
+    if (problem->flags & P2P_PROBLEM_VI)
         return scores;
     scores.of[P2PI_SCORE_VALUE] = value_at(problem, x);
     scores.of[P2PI_SCORE_ACCURACY] = accuracy_at(problem, x);

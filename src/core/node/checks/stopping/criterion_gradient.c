@@ -31,7 +31,7 @@ is_at_noise(const p2pi_checker *self, const p2pi_assessment *a)
         return self->s->history.since > 0 || a->estimate.progress <= P2PI_ROUNDING_STEP;
     if (!p2pi_check_has_stalled(&self->s->history))
         return false;
-    return self->vi != NULL ? self->vi->s->has_stopped : !(self->problem->flags & P2P_PROBLEM_GAME);
+    return self->vi != NULL ? self->vi->s->has_stopped : !(self->problem->flags & P2P_PROBLEM_VI);
 }
 
 /*
