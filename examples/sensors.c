@@ -62,6 +62,8 @@ describe(p2p_swarm **swarm)
         st = p2p_swarm_set(*swarm, "security", "none");
     if (st == P2P_OK)
         st = p2p_swarm_set(*swarm, "rounds", "1000000000");
+    if (st == P2P_OK) /* the measurements change, so convergence must not end the run */
+        st = p2p_swarm_set(*swarm, "tolerance", "0");
     for (int i = 0; i < SENSORS && st == P2P_OK; i++) {
         snprintf(endpoint, sizeof endpoint, "ipc:///tmp/sensors-%ld-%d", (long)getpid(), i);
         st = p2p_swarm_add(*swarm, endpoint, NULL);

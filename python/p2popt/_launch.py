@@ -53,7 +53,7 @@ class Seat:
             raise
 
 
-@ffi.callback("void(void *, int, size_t, const char *)")
+@ffi.callback("p2p_log_fn")
 def _log(_user: Any, _level: int, rank: int, line: Any) -> None:
     logging.getLogger("p2popt").warning("node %d: %s", rank, text(line))
 

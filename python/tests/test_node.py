@@ -21,7 +21,7 @@ def test_nodes_find_the_mean_of_their_targets(dtype):
                 g[:] = x - swarm.rank
             return x, node.end, node.report
 
-    for x, end, report in run(solve, local_swarm(4, topology="ring", rounds=100, search=False)):
+    for x, end, report in run(solve, local_swarm(4, topology="ring", rounds=100, tolerance=0, search=False)):
         assert x == pytest.approx(1.5, abs=1e-5)
         assert (end, report.round) == ("rounds", 100)
         assert report.bytes_sent > report.bits_sent / 8 > 0

@@ -288,7 +288,7 @@ def play(swarm, rank, **constraints):
     ],
 )
 def test_an_own_loop_solves_a_game_on_a_set(constraints, solution):
-    with p2popt.simulate(3, method="extragradient", topology="complete", rounds=100) as simulation:
+    with p2popt.simulate(3, method="extragradient", topology="complete", rounds=100, tolerance=0) as simulation:
         assert_allclose(
             simulation.run(lambda swarm, rank: play(swarm, rank, **constraints)), [solution] * 3, atol=1e-5
         )

@@ -33,6 +33,9 @@ check "names in C" becomes a.c '#include <p2popt/local.h>
 p2p_problem_local(&p, &(p2p_local_vt){ 0 }); my_p2p_copy(); p2p_problem_new(&q);' '#include <p2popt/coupled.h>
 p2p_problem_new_coupled(&p, &(p2p_coupled_definition){ 0 }); my_p2p_copy(); p2p_problem_new_builtin(&q);'
 check "a member in C is listed" lists a.c 'config.game = 1;' 'write kind, with P2P_VARIATIONAL_INEQUALITY for 1'
+check "so is a retry" lists a.c 'while (next() == P2P_ETIMEDOUT);' 'write P2P_EAGAIN'
+check "a log callback" becomes a.c 'void f(void *u, int level, size_t r, const char *s);' \
+    'void f(void *u, p2p_log_level level, size_t r, const char *s);'
 check "and so is a missing header" lists a.c 'p2p_averager *a;' 'a.c:1: include <p2popt/unstable/averager.h>'
 new_names_exist() {
     sed -n 's/^    "[A-Za-z0-9_]*": "\([pP]2[pP]_[A-Za-z0-9_]*\)",$/\1/p' "$SRCDIR/tools/upgrade-0.10" >new &&

@@ -685,7 +685,7 @@ cancel_real_nodes(double *x, p2p_verdict *verdict)
     ck_fails(p2p_solve(&endless, "swarm.yaml", "key-0", x, verdict), P2P_ECANCELED, "application cancelled");
     __atomic_store_n(&cancel[1], 1, __ATOMIC_RELAXED);
     pthread_join(thread, NULL);
-    ck_assert_int_eq(other, P2P_EUSER);
+    ck_assert_int_eq(other, P2P_ECANCELED);
 }
 
 START_TEST(a_signal_or_a_thread_cancels_the_call)
