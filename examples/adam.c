@@ -52,7 +52,7 @@ train(p2p_node *node, size_t site)
         P2P_TRY(p2p_node_next(node, INFINITY, &event));
     }
     P2P_TRY(p2p_node_verdict(node, &verdict));
-    printf("x = %.6f, %s\n", x, p2p_verdict_text(&verdict).s);
+    printf("x = %.6f, %s\n", x, verdict.message);
     return P2P_OK;
 }
 

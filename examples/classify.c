@@ -24,7 +24,7 @@ report(void *x, const p2p_report *r)
     if (r->end == P2P_END_NONE || r->rank != 0)
         return;
     p2p_vec_convert((p2p_vec){ x, DIM, P2P_F64 }, r->x);
-    puts(p2p_verdict_text(r->verdict).s);
+    puts(r->verdict->message);
 }
 
 static void

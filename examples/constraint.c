@@ -33,6 +33,6 @@ main(void)
         fprintf(stderr, "constraint: %s\n", p2p_last_error());
         return 1;
     }
-    printf("outputs %.3f %.3f %.3f, price %.3f; %s\n", x[0], x[1], x[2], x[PRICE], p2p_verdict_text(&verdict).s);
-    return p2p_verdict_is_success(&verdict, 0) ? 0 : 1;
+    printf("outputs %.3f %.3f %.3f, price %.3f; %s\n", x[0], x[1], x[2], x[PRICE], verdict.message);
+    return verdict.success ? 0 : 1;
 }

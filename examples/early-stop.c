@@ -90,5 +90,5 @@ main(int argc, char **argv)
         return EXIT_FAILURE;
     }
     printf("%u rounds, held-out loss %.17g\n", (unsigned)verdict.rounds, held_out_loss(x));
-    return p2p_verdict_is_success(&verdict, 0) ? EXIT_SUCCESS : EXIT_FAILURE;
+    return verdict.success ? EXIT_SUCCESS : EXIT_FAILURE;
 }

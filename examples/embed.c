@@ -33,6 +33,6 @@ main(int argc, char **argv)
         fprintf(stderr, "embed: %s\n", p2p_last_error());
         return 1;
     }
-    printf("%.6f %.6f %.6f\n%s\n", x[0], x[1], x[2], p2p_verdict_text(&verdict).s);
-    return p2p_verdict_is_success(&verdict, 0) ? 0 : 1;
+    printf("%.6f %.6f %.6f\n%s\n", x[0], x[1], x[2], verdict.message);
+    return verdict.success ? 0 : 1;
 }

@@ -45,6 +45,6 @@ main(void)
         fprintf(stderr, "game: %s\n", p2p_last_error());
         return 1;
     }
-    printf("rock %.4f, paper %.4f, scissors %.4f\n%s\n", x[0], x[1], x[2], p2p_verdict_text(&verdict).s);
-    return p2p_verdict_is_success(&verdict, 0) ? 0 : 1;
+    printf("rock %.4f, paper %.4f, scissors %.4f\n%s\n", x[0], x[1], x[2], verdict.message);
+    return verdict.success ? 0 : 1;
 }

@@ -39,6 +39,6 @@ main()
     }
     for (const double weight : weights)
         std::printf("%.4f ", weight);
-    std::printf("%s\n", p2p_verdict_text(&verdict).s);
-    return p2p_verdict_is_success(&verdict, 0) ? 0 : 1;
+    std::printf("%s\n", verdict.message);
+    return verdict.success ? 0 : 1;
 }

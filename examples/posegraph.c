@@ -148,6 +148,6 @@ main(void)
         return 1;
     }
     printf("mean position error: %.3f m from odometry, %.3f m after optimisation\n", drift, mean_error(x));
-    printf("%u rounds, %s\n", (unsigned)verdict.rounds, p2p_verdict_text(&verdict).s);
-    return p2p_verdict_is_success(&verdict, 0) && mean_error(x) < drift ? 0 : 1;
+    printf("%u rounds, %s\n", (unsigned)verdict.rounds, verdict.message);
+    return verdict.success && mean_error(x) < drift ? 0 : 1;
 }

@@ -26,7 +26,7 @@ on_report(void *user, const p2p_report *report)
     (void)user;
     if (report->rank != 0 || report->end == P2P_END_NONE)
         return;
-    printf("%u\n", report->verdict->missing_count);
+    printf("%zu\n", report->verdict->missing);
     for (size_t k = 0; k < report->x.dim; k++)
         printf("%.17g\n", p2p_vec_get(report->x, k));
 }

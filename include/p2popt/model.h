@@ -17,9 +17,6 @@ typedef struct p2p_model p2p_model;
 
 /* ---- creating, saving and loading */
 
-/** Whether the training run met its tolerance. P2P_TOLERANCE_NONE means that the model does not say. */
-typedef enum { P2P_TOLERANCE_NONE, P2P_TOLERANCE_REACHED, P2P_TOLERANCE_MISSED } p2p_tolerance_state;
-
 /**
  * Create a model from a problem and a parameter vector. The model keeps no reference to either. Any feature scaling
  * is folded into its weights, so it applies to unscaled data.
@@ -78,7 +75,7 @@ typedef struct {
     const char *const *feature_names;
     const p2p_array *arrays; /* the weights as doubles, in the order given under p2p_model_kind */
     size_t array_count;
-    p2p_tolerance_state reached;
+    p2p_outcome outcome; /* of the training run; P2P_NO_OUTCOME if it failed or the model does not say */
     size_t failed_sites, unconfirmed_sites; /* the lengths of these two lists in the file; see p2popt-results(5) */
     const char *const *warnings;            /* about heterogeneous columns and excluded sites */
     size_t warning_count;

@@ -172,7 +172,9 @@ typedef struct {
     double busy;
     uint64_t local_steps; /* total since the node started; 0 without the `round-duration` setting */
     p2p_waiting waiting;
-    const p2p_verdict *verdict; /* provisional until the final report */
+    const p2p_verdict *verdict; /* its outcome is P2P_NO_OUTCOME, except in a final report or for `on_model` */
+    /** The evidence behind the verdict. Once there is an outcome, its arrays have an element for each rank. */
+    const p2p_diagnostics *diagnostics;
     /**
      * Results of a coupled problem, whose `data` is NULL for other problems; see p2popt-coupled(7). `prices` contains
      * one double per budget: the decrease in total cost per additional unit of that budget. Copy `warm_start` to
@@ -520,12 +522,20 @@ P2P_API p2p_view p2p_node_solution(const p2p_node *self);
 /** Return the reason why the run ended, or P2P_END_NONE if it is still going. */
 P2P_API p2p_end p2p_node_end(const p2p_node *self);
 /**
- * Get the termination status of the run. It is provisional until the run has ended.
+ * Get the termination status of the run. Until the run has ended, its outcome is P2P_NO_OUTCOME.
  *
  * @param out receives the verdict. The caller must set out->size.
  * @return P2P_OK; P2P_EINVAL if out->size is invalid.
  */
 P2P_API p2p_status p2p_node_verdict(const p2p_node *self, p2p_verdict *out);
+
+/**
+ * Get the evidence behind the verdict. It is provisional until the run has ended.
+ *
+ * @param out receives the diagnostics. The caller must zero it and set out->size, and may supply its arrays.
+ * @return P2P_OK; P2P_EINVAL if out->size is invalid.
+ */
+P2P_API p2p_status p2p_node_diagnostics(const p2p_node *self, p2p_diagnostics *out);
 
 /**
  * Free a node and set the pointer to NULL. A running node leaves the swarm immediately, without calling callbacks or

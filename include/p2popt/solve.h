@@ -10,6 +10,8 @@
  *
  *     p2p_solve_in_process(&problem, 8, x, &verdict);
  *     p2p_solve(&problem, "swarm.yaml", "node-0.cert_secret", x, &verdict);
+ *
+ * x is a solution if verdict.success is 1, and verdict.message says why it is or is not.
  */
 #ifndef P2POPT_SOLVE_H
 #define P2POPT_SOLVE_H
@@ -23,8 +25,8 @@ extern "C" {
 #endif
 
 /**
- * Callback that evaluates the gradient of a node's objective. It runs on the calling thread. For a minimisation, it
- * may return a stochastic (minibatch) gradient; see p2popt-sgd(7).
+ * Callback that evaluates the gradient of a node's objective, or its operator in a variational inequality. For a
+ * minimisation, it may return a stochastic (minibatch) gradient; see p2popt-sgd(7).
  *
  * @param rank the index i of the node whose f_i is wanted.
  * @param x the evaluation point, with `dim` entries. It need not be an iterate.
@@ -42,18 +44,16 @@ typedef p2p_status p2p_gradient_fn(void *user, size_t rank, const double *x, dou
 typedef p2p_status p2p_objective_fn(void *user, size_t rank, const double *x, double *value);
 
 /**
- * Observe the progress of a run, and optionally stop it. It is called on the calling thread after every round except
- * the last one. p2p_solve_in_process calls it only for node 0 or, with `max-byzantine`, for the fastest node.
+ * Callback that observes the progress of a run, and can stop it. It is called after every round except the last one.
+ * p2p_solve_in_process calls it only for node 0 or, with `max-byzantine`, for the fastest node.
  *
  * After a request to stop, the function is not called again, and all nodes end together a few rounds later. The call
- * then returns P2P_OK. A training run returns the averaged model, and succeeds unless it shows a sign of failure; see
- * "Early stopping" in p2popt-sgd(7). A run that requires a check has the outcome P2P_NOT_CONVERGED and the point that
- * p2popt-verdict(7) describes, unless it has met its tolerance in the meantime. With `max-byzantine`, a request stops only the node that makes it, or all
- * nodes of p2p_solve_in_process, and the final error bound decides the outcome as usual.
+ * then returns P2P_OK with a result, whose verdict follows the usual rules; see "Early stopping" in p2popt-sgd(7).
+ * With `max-byzantine`, a request stops only the node that makes it, or all nodes of p2p_solve_in_process.
  *
- * @param x        the node's current iterate, with `dim` entries. It is valid only during the call.
- * @param progress the verdict so far, which is valid only during the call. `rounds`, `gradients`, `bytes_sent` and
- *                 `seconds` are current, and `figure` is that of the latest convergence check, or NaN.
+ * @param x the node's current iterate, with `dim` entries. It is valid only during the call.
+ * @param progress the verdict so far, valid only during the call. Its outcome is P2P_NO_OUTCOME. The four members that
+ *     describe work are current, and `optimality` is that of the latest convergence check.
  * @return 0 to continue, or any other value to stop the run.
  */
 typedef int p2p_progress_fn(void *user, const double *x, const p2p_verdict *progress);
@@ -61,58 +61,57 @@ typedef int p2p_progress_fn(void *user, const double *x, const p2p_verdict *prog
 struct p2p_solve_details;
 
 /**
- * The problem and options for p2p_solve. Zero the struct, then set `size`, `dim`, `gradient` and any other members
- * that you need. Pointers are borrowed for the duration of the call. All nodes must use the same dimension, layers,
- * bounds, set and settings.
+ * The problem and options for p2p_solve. Zero the struct, then set the first three members and any others that you
+ * need. Pointers are borrowed for the duration of the call, and callbacks run on the calling thread. All nodes must
+ * use the same dimension, kind, bounds, set, layers and settings.
  */
 typedef struct {
     size_t size; /* sizeof(p2p_solve_config) */
     size_t dim;  /* number of entries in x, in the gradient and in each array of bounds */
     p2p_gradient_fn *gradient;
     void *user; /* passed to every callback */
+
+    /* ---- the problem */
+
+    /** Evaluates f_i. Without it, verdict.objective is NaN, and a minibatch run cannot notice that its loss rose. */
+    p2p_objective_fn *objective;
+    p2p_problem_kind kind;
     /** Box constraints lower[k] <= x[k] <= upper[k]. A NULL array or an infinite entry means no bound. */
     const double *lower, *upper;
     /**
-     * A feasible set or regulariser from p2popt-problems(7), such as "simplex" or "ball:r=2", or NULL. To give each
-     * of the `layers` its own set, separate them as in "simplex|ball:r=2". "simplex" and "l1" can be combined with
+     * A feasible set or regulariser from p2popt-problems(7), such as "simplex", "ball:r=2" or "l1", or NULL. To give
+     * each of the `layers` its own, separate them as in "simplex|ball:r=2". "simplex" and "l1" can be combined with
      * bounds.
      */
     const char *set;
-    /** In a variational inequality, `gradient` evaluates a monotone operator F_i; see p2popt-vi(7). */
-    p2p_problem_kind kind;
+    const p2p_layer *layers; /* consecutive blocks that cover exactly `dim` entries */
+    size_t layer_count;      /* 0: x is a single layer */
+    /**
+     * The modulus of strong convexity mu of each f_i, such as lambda for a convex loss plus lambda |x|^2 / 2, or 0 if
+     * it is unknown. With it, a minimisation stops on P2P_MEASURE_SUBOPTIMALITY_BOUND, to which a tolerance then
+     * refers. A run that observes less curvature logs a warning and certifies nothing; see p2popt-verdict(7).
+     */
+    double strong_convexity;
+
+    /* ---- the run */
+
     /**
      * Space-separated settings from p2popt-swarm(5), such as "topology=complete tolerance=1e-6", or NULL. They
      * override those in the configuration file. `batch` declares that `gradient` draws its own minibatches of that
      * size. With "dtype=f32", the nodes compute in single precision, but x and the callbacks still use doubles.
      */
     const char *settings;
-    p2p_log_fn *on_log; /* receives log messages, such as warnings about failed neighbours; may be NULL */
+    p2p_log_fn *on_log; /* receives log messages, such as warnings about failed neighbours */
+    p2p_progress_fn *on_progress;
     /**
-     * An optional flag that a signal handler or another thread can set to 1 to cancel the call, even while it is
-     * waiting for neighbours. The call then returns P2P_EUSER, unless the run has already finished. The other nodes
-     * of a real swarm wait for this one to return, as after P2P_LEAVE_TO_REJOIN.
+     * A flag that a signal handler or another thread can set to 1 to cancel the call, even while it is waiting for
+     * neighbours. The call then returns P2P_EUSER, unless the run has already finished. The other nodes of a real
+     * swarm wait for this one to return, as after a crash.
      */
     const volatile int *cancel;
-    /**
-     * Evaluates f_i, so that the verdict can report the objective. With minibatches, the result is also compared with
-     * the initial point. NULL: the objective is reported as NaN.
-     */
-    p2p_objective_fn *objective;
-    /**
-     * Divides x into consecutive blocks, such as the strategies of two players, each of which can have its own set.
-     * The layers must cover exactly `dim` entries.
-     */
-    const p2p_layer *layers;
-    size_t layer_count;           /* 0: x is a single layer */
-    p2p_progress_fn *on_progress; /* can stop the run, for example at a time limit. NULL: none */
+    p2p_diagnostics *diagnostics; /* if not NULL, it is filled in together with the verdict */
     /** Reserved for the Python package; leave it NULL. */
     struct p2p_solve_details *details;
-    /**
-     * The modulus of strong convexity mu of each f_i, such as lambda for a convex loss plus lambda |x|^2 / 2, or 0 if
-     * it is unknown. With it, the verdict of a minimisation is a certified bound on f(x) - f*, to which a tolerance
-     * then refers. A run that observes less curvature logs a warning and certifies nothing; see p2popt-verdict(7).
-     */
-    double strong_convexity;
 } p2p_solve_config;
 
 /**
@@ -121,28 +120,26 @@ typedef struct {
  *
  * @param swarm_file the configuration written by p2popt-init(1).
  * @param key_file this node's secret key. The position of its public key in the configuration determines the rank.
- * @param x problem->dim doubles: a finite initial point on entry, and the result on success. All nodes start from
- *     node 0's point, projected onto the feasible set; libp2popt(3) has the exceptions. On failure, x is unchanged.
- * @param verdict receives the termination status. The caller must set verdict->size. Always call
- *     p2p_verdict_is_success, because P2P_OK does not imply convergence.
- * @return P2P_OK if the run ended normally; P2P_EINVAL or P2P_EPARSE if the problem, the initial point or a `size`
- *     member is invalid; P2P_EREFUSED if no node has this key, a neighbour has a different problem, or the swarm was
- *     stopped before its first round; P2P_EUSER if the call was cancelled; otherwise the error of a callback,
- *     p2p_swarm_read, p2p_identity_read, p2p_node_new or p2p_node_run.
+ * @param x problem->dim doubles: a finite initial point on entry, and the result after P2P_OK. All nodes start from
+ *     node 0's point, projected onto the feasible set; libp2popt(3) has the exceptions. After an error, x is unchanged.
+ * @param verdict receives the termination status. The caller must set verdict->size. After any error other than an
+ *     invalid verdict->size, `success` is 0 and `message` repeats the error, so testing `success` alone is enough.
+ * @return P2P_OK if the run ended normally, which does not imply success; P2P_EINVAL or P2P_EPARSE if the problem, the
+ *     initial point, a setting, a file or a `size` member is invalid; P2P_ENOTSUP if the settings cannot be combined;
+ *     P2P_EIO if a file cannot be read or the address is in use; P2P_EREFUSED if the key is not accepted, a neighbour
+ *     has a different problem, or the swarm was stopped before its first round; P2P_ETIMEDOUT if neighbours did not
+ *     connect or have all failed; P2P_EDIVERGED; P2P_EUSER if cancelled; P2P_ENOMEM; or the error of a callback.
  */
 P2P_API p2p_status p2p_solve(const p2p_solve_config *problem, const char *swarm_file, const char *key_file, double *x,
                              p2p_verdict *verdict);
 
 /**
  * Solve a problem by simulating all nodes on the calling thread. This works like p2p_solve, but needs no files or
- * sockets.
+ * sockets. The verdict counts the work of one node, normally node 0. If `objective` is given, the verdict always
+ * contains its value at x, even if the run has not converged.
  *
- * The verdict counts the work of one node, normally node 0. If `objective` is given, the verdict always contains the
- * objective at x, even if the run has not converged.
- *
- * With `max-byzantine` f, a certificate that excludes up to f nodes is a success unless it is only a loss ratio, so
- * check verdict->covered. Up to f nodes may also diverge or have a gradient that is not finite. The others then
- * continue, and a success has the outcome P2P_PARTIAL.
+ * With `max-byzantine` f, a success may exclude up to f nodes, so check verdict->excluded. Up to f nodes may also
+ * diverge or have a gradient that is not finite. The others then continue, and a success has the outcome P2P_PARTIAL.
  *
  * @param nodes the number of nodes, at least 1. The callbacks are called with every rank from 0 to nodes - 1.
  * @return as for p2p_solve. Any other failure of one node stops all of them.

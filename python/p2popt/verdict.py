@@ -68,7 +68,7 @@ def verdict_of(v: Any, missing: Iterable[int], tolerated: int = 0) -> Verdict:
     layer = ffi.string(v.layer).decode(errors="ignore") or None
     sites = v.sites - v.missing_count, tuple(missing) if v.missing_count else ()
     members = tuple(seat for seat in range(lib.P2P_SEATS_MAX) if lib.p2p_verdict_has_member(v, seat))
-    shows_drift = v.motion == lib.P2P_MOTION_DRIFT and not lib.p2p_verdict_has_posts(v)
+    shows_drift = v.motion == lib.P2P_TREND_DRIFTING and not lib.p2p_verdict_has_statistics(v)
     figures = v.movement if shows_drift else v.figure, v.tolerance, v.duality_gap
     growing = tuple(v.growing[0 : v.growing_count])
     influential = lib.p2p_verdict_influential_site(v)
@@ -80,11 +80,11 @@ def verdict_of(v: Any, missing: Iterable[int], tolerated: int = 0) -> Verdict:
         *sites,
         members,
         growing,
-        v.motion == lib.P2P_MOTION_STEADY,
-        v.motion == lib.P2P_MOTION_DOWNHILL,
+        v.motion == lib.P2P_TREND_MOVING,
+        v.motion == lib.P2P_TREND_LOSS_FALLING,
         v.value,
         v.start_value,
-        text(lib.p2p_proof_name(v.proof)) if v.proof else None,
+        text(lib.p2p_certificate_name(v.proof)) if v.proof else None,
         tuple(rank for rank in range(v.sites) if lib.p2p_verdict_covers(v, rank)),
         tuple(rank for rank in range(v.sites) if lib.p2p_verdict_excludes(v, rank)),
         tuple(v.influence[0 : v.influence_count]),

@@ -102,7 +102,7 @@ print_end(void *user, const p2p_report *r)
     if (r->end == P2P_END_NONE || r->end == P2P_END_FAILED)
         return;
     printf("%s,%u,%llu,%lu,%lu,%.17g", p2p_outcome_name(r->verdict->outcome), (unsigned)r->round,
-           (unsigned long long)r->bytes_sent, given.gradients / given.nodes, given.outside, r->verdict->figure);
+           (unsigned long long)r->bytes_sent, given.gradients / given.nodes, given.outside, r->verdict->optimality);
     for (size_t k = 0; k < given.dim; k++)
         printf(",%.17g", p2p_vec_get(r->x, k));
     putchar('\n');

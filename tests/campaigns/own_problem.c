@@ -92,7 +92,7 @@ print_end(void *user, const p2p_report *r)
     if (r->end == P2P_END_NONE || r->end == P2P_END_FAILED)
         return;
     printf("%u %d %d %.17g %.17g", (unsigned)r->round, (int)r->verdict->outcome, (int)r->verdict->measure,
-           r->verdict->figure, r->verdict->tolerance);
+           r->verdict->optimality, r->verdict->tolerance);
     for (size_t k = 0; k < given.dim; k++)
         printf(" %.17g", p2p_vec_get(r->x, k));
     putchar('\n');

@@ -49,8 +49,8 @@ typedef struct {
     spring_chain chain;
     p2p_problem *problem;
     bool has_started, has_ended;
-    size_t models;       /* published in continuous mode since the node started */
-    p2p_verdict verdict; /* of the latest such model, or else of the run */
+    size_t models;              /* published in continuous mode since the node started */
+    p2p_verdict_record verdict; /* of the latest such model, or else of the run */
     p2p_end end;
     size_t rounds;  /* completed since the node started */
     size_t batches; /* minibatch gradients since the node started */
@@ -189,16 +189,16 @@ expect_valid_bound(const p2p_report *report)
 {
     const double rounding = (double)trial.dim * pow(50 * DBL_EPSILON, 2) / (2 * trial.mean.ridge);
 
-    ck_assert_double_le(sqrt(excess_loss(report->x)), sqrt(report->verdict->figure) + sqrt(rounding));
+    ck_assert_double_le(sqrt(excess_loss(report->x)), sqrt(report->verdict->optimality) + sqrt(rounding));
 }
 
 /* A robust minimisation only claims a small excess loss relative to the spread; see p2popt-byzantine(7). */
 static void
 judge_result(const p2p_report *report)
 {
-    if (report->verdict->measure == P2P_MEASURE_BOUND)
+    if (report->verdict->measure == P2P_MEASURE_SUBOPTIMALITY_BOUND)
         expect_valid_bound(report);
-    if (!p2p_verdict_is_success(report->verdict, trial.features & ROBUST ? 1 : 0))
+    if (!report->verdict->success)
         return;
     ck_assert_uint_ge(p2p_vec_first_nonfinite(report->x), trial.dim);
     if ((trial.features & ROBUST) && !trial.is_vi)
@@ -212,7 +212,7 @@ on_model(void *user, const p2p_report *report)
 {
     (void)user;
     judge_result(report);
-    trial.sites[report->rank].verdict = *report->verdict;
+    trial.sites[report->rank].verdict = p2p_report_record(report);
     trial.sites[report->rank].models++;
 }
 
@@ -228,7 +228,7 @@ on_report(void *user, const p2p_report *report)
     s->has_ended = true;
     s->end = report->end;
     if (s->models == 0)
-        s->verdict = *report->verdict;
+        s->verdict = p2p_report_record(report);
 }
 
 static int
@@ -406,7 +406,7 @@ has_without(unsigned feature, unsigned exceptions)
 static void
 expect_effects(const site *s)
 {
-    const p2p_verdict *v = &s->verdict;
+    const p2p_verdict_record *v = &s->verdict;
 
     ck_assert_uint_eq(v->skipped_gradients, s->batches / BAD_BATCH_EVERY);
     ck_assert_int_eq(v->skipped_gradients > 0, (trial.features & SKIPS) != 0);
@@ -415,13 +415,14 @@ expect_effects(const site *s)
         ck_assert_uint_le(v->rounds, trial.stop_round + STOP_DELAY_MAX);
         return;
     }
-    ck_assert(v->has_newton_restart || !has_without(SPARSE, ROBUST | SKIPS));
-    ck_assert_int_eq(v->had_standby != 0, has_without(SLOW_LINK, SCHEDULE | ROBUST | CONTINUOUS));
-    ck_assert_int_eq(v->measure == P2P_MEASURE_BOUND, has_without(CONVEX, ROBUST | SKIPS));
+    ck_assert(v->newton_restart || !has_without(SPARSE, ROBUST | SKIPS));
+    ck_assert_int_eq(v->timing_dependent != 0, has_without(SLOW_LINK, SCHEDULE | ROBUST | CONTINUOUS));
+    ck_assert_int_eq(v->measure == P2P_MEASURE_SUBOPTIMALITY_BOUND, has_without(CONVEX, ROBUST | SKIPS));
     ck_assert(v->outcome != P2P_NOT_CONVERGED || v->stall == P2P_STALLED_BY_ROUNDING);
 }
 
-/* Every node must have this outcome, and no successful result may have a larger error. */
+/* Every node must have this outcome, and no successful result may have a larger error. P2P_APPROXIMATE stands for
+ * P2P_UNCHECKED in a run without a certificate. */
 static void
 expect(p2p_outcome outcome, double error)
 {
@@ -430,8 +431,11 @@ expect(p2p_outcome outcome, double error)
     ck_assert_double_le(trial.error, error);
     ck_assert_int_eq(trial.initial_error < WARM_ERROR_MAX, (trial.features & WARM) != 0);
     for (const site *s = trial.sites; s < trial.sites + NODES; s++) {
-        ck_assert_msg(s->has_ended && s->verdict.outcome == outcome, "%s", p2p_verdict_text(&s->verdict).s);
-        ck_assert(isfinite(error) || !(s->verdict.figure <= s->verdict.tolerance));
+        const bool lacks_certificate = outcome == P2P_APPROXIMATE && s->verdict.certificate != P2P_CERTIFICATE_VALID;
+
+        ck_assert_msg(s->has_ended && s->verdict.outcome == (lacks_certificate ? P2P_UNCHECKED : outcome), "%s",
+                      p2p_verdict_describe(&s->verdict).s);
+        ck_assert(isfinite(error) || !(s->verdict.optimality <= s->verdict.tolerance));
         expect_effects(s);
     }
 }
@@ -546,7 +550,7 @@ START_TEST(a_stop_during_an_outage_is_no_success)
     ck_assert_uint_gt(trial.stop_round, 0);
     for (size_t rank = 0; rank < NODES; rank++) {
         ck_assert_ptr_null(trial.cluster.node[rank]);
-        ck_assert(!p2p_verdict_is_success(&trial.sites[rank].verdict, NODES));
+        ck_assert(!trial.sites[rank].has_ended || trial.sites[rank].verdict.outcome == P2P_NOT_CONVERGED);
     }
 }
 END_TEST

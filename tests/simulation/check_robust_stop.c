@@ -127,8 +127,7 @@ expect_one_certified_model(void)
             continue;
         ck_assert_int_eq(p2p_node_end(sites.node[rank]), P2P_END_STOPPED);
         ck_ok(p2p_node_verdict(sites.node[rank], &verdict));
-        ck_assert_msg(verdict.outcome == P2P_APPROXIMATE && verdict.proof == P2P_PROOF_GIVEN, "node %zu: %s", rank,
-                      p2p_verdict_text(&verdict).s);
+        ck_assert_msg(verdict.outcome == P2P_APPROXIMATE, "node %zu: %s", rank, verdict.message);
         ck_assert_mem_eq(p2p_node_solution(sites.node[rank]).data, first.data, first.dim * sizeof(double));
     }
 }

@@ -23,7 +23,7 @@ check_rest(service *self)
     if (service_has_optimum(self) && first->round > round && first->round < round + 400)
         return P2P_OK;
     return p2p_fail(P2P_EPROTO, "the swarm at its optimum has made %u rounds in 100 s; site 0 has: %s",
-                    first->round - round, p2p_verdict_text(&first->verdict).s);
+                    first->round - round, p2p_verdict_describe(&first->verdict).s);
 }
 
 /* Only repeated faults can keep the optimality measure from decreasing. */

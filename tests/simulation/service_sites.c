@@ -43,20 +43,21 @@ on_model(void *user, const p2p_report *report)
     service_site *s = user;
     service *self = s->service;
     const site_table *tables[SEATS];
-    unsigned members = report->verdict->members[0] != 0 ? report->verdict->members[0] : (1u << self->founders) - 1;
+    const unsigned listed = p2p_report_record(report).members[0];
+    unsigned members = listed != 0 ? listed : (1u << self->founders) - 1;
 
     for (size_t k = 0; k < report->missing_count; k++)
         members &= ~(1u << report->missing[k]);
     s->models++;
-    s->verdict = *report->verdict;
+    s->verdict = p2p_report_record(report);
     s->verdict.members[0] = (uint8_t)members;
     s->round = report->round;
     memcpy(s->x, report->x.data, sizeof s->x);
-    const bool has_quorum = self->allows_missing || 2 * (unsigned)__builtin_popcount(members) > s->verdict.sites;
+    const bool has_quorum = self->allows_missing || 2 * (unsigned)__builtin_popcount(members) > s->verdict.nodes;
 
     if (!has_quorum || !(self->skips_solver || fits_some_tables(s, members, 0, tables, 0)))
         snprintf(self->failure, sizeof self->failure, "site %zu has published a bad model: %.300s", report->rank,
-                 p2p_verdict_text(report->verdict).s);
+                 report->verdict->message);
     if (report->rank == 0 && self->unwanted != 0 && service_remove(self, self->unwanted) == P2P_OK)
         self->unwanted = 0;
 }
@@ -69,10 +70,7 @@ on_round(void *user, uint32_t round)
 
     if (p2pi_machine_look(self->cluster.node[s - self->sites]->driver.machine).is_between_sessions)
         snprintf(self->failure, sizeof self->failure, "round %u has ended after its session", round);
-    p2p_verdict verdict = { .size = sizeof verdict };
-
-    p2p_node_verdict(self->cluster.node[s - self->sites], &verdict);
-    self->has_stalled |= verdict.stall != P2P_NOT_STALLED;
+    self->has_stalled |= p2p_node_record(self->cluster.node[s - self->sites]).stall != P2P_NOT_STALLED;
 }
 
 static void
@@ -140,7 +138,7 @@ service_reach_optimum(service *self, double seconds)
     const double began = cluster_now(&self->cluster);
 
     for (size_t rank = 0; rank < SEATS; rank++)
-        self->sites[rank].verdict = (p2p_verdict){ 0 };
+        self->sites[rank].verdict = (p2p_verdict_record){ 0 };
     while (!service_has_optimum(self)) {
         if (cluster_now(&self->cluster) >= began + seconds)
             return p2p_fail(P2P_ETIMEDOUT, "no optimum after %g s", seconds);

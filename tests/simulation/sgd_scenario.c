@@ -93,12 +93,11 @@ on_report(void *user, const p2p_report *report)
 
     if (report->end != P2P_END_ROUNDS && report->end != P2P_END_STOPPED)
         return;
-    s->succeeds = report->verdict->outcome == P2P_APPROXIMATE;
+    s->succeeds = report->verdict->success && report->verdict->missing == 0;
     s->is_stopped = report->end == P2P_END_STOPPED;
     memcpy(s->x, report->x.data, sizeof s->x);
     if (self->verbose)
-        printf("# site %zu ends with f = %g: %s\n", report->rank, objective(s->x),
-               p2p_verdict_text(report->verdict).s);
+        printf("# site %zu ends with f = %g: %s\n", report->rank, objective(s->x), report->verdict->message);
 }
 
 static void

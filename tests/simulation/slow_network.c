@@ -78,12 +78,11 @@ static void
 on_report(void *user, const p2p_report *report)
 {
     slow_site *s = &((slow_network *)user)->sites[report->rank];
-    const p2p_outcome outcome = report->verdict->outcome;
 
     if (report->end != P2P_END_ROUNDS && report->end != P2P_END_TOLERANCE)
         return;
-    s->succeeds = outcome == P2P_CONVERGED || outcome == P2P_STATIONARY || outcome == P2P_APPROXIMATE;
-    s->had_standby = report->verdict->had_standby;
+    s->succeeds = report->verdict->success && report->verdict->missing == 0;
+    s->had_standby = report->diagnostics->timing_dependent;
     s->failures = report->absent + report->absence_count;
     s->round = report->round;
     s->resumed = report->resumed;

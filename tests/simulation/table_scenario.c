@@ -114,6 +114,7 @@ on_report(void *user, const p2p_report *report)
     s->verdict = *report->verdict;
     s->last = *report;
     s->last.verdict = &s->verdict;
+    s->last.diagnostics = NULL;
     failed_sites_take(&s->failed, report);
 }
 
@@ -200,7 +201,7 @@ lists_checked_sites(const scenario *self, const site *s)
 {
     const p2p_report *r = &s->last;
 
-    return r->included + r->missing_count == self->cluster.count && r->verdict->missing_count == r->missing_count &&
+    return r->included + r->missing_count == self->cluster.count && r->verdict->missing == r->missing_count &&
            r->verdict->outcome == (r->missing_count > 0 ? P2P_PARTIAL : P2P_CONVERGED);
 }
 

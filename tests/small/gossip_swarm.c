@@ -71,7 +71,7 @@ require_convergence(const p2p_node *node)
     p2p_verdict verdict = { .size = sizeof verdict };
 
     P2P_TRY(p2p_node_verdict(node, &verdict));
-    return verdict.outcome == P2P_CONVERGED ? P2P_OK : p2p_fail(P2P_EUSER, "%s", p2p_verdict_text(&verdict).s);
+    return verdict.outcome == P2P_CONVERGED ? P2P_OK : p2p_fail(P2P_EUSER, "%s", verdict.message);
 }
 
 static void

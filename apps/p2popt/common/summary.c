@@ -59,7 +59,7 @@ status_word(const summary_run *run)
         return "stopped";
     if (run->end == P2P_END_LEFT)
         return "left the swarm";
-    if (run->outcome == P2P_UNCHECKED || run->outcome == P2P_APPROXIMATE || run->outcome == P2P_STATIONARY)
+    if (run->outcome != P2P_CONVERGED && run->outcome != P2P_PARTIAL && run->outcome != P2P_NOT_CONVERGED)
         return "finished";
     return p2p_outcome_name(run->outcome);
 }
@@ -106,41 +106,41 @@ summary_print_run(const summary_run *run)
 }
 
 void
-summary_print_verdict(const p2p_verdict *verdict)
+summary_print_verdict(const p2p_verdict_record *verdict)
 {
-    const p2p_text text = p2p_verdict_text(verdict);
+    const p2p_verdict_line text = p2p_verdict_describe(verdict);
 
     if (strcmp(text.s, p2p_outcome_name(verdict->outcome)) != 0)
         summary_field("Verdict", "%s", text.s);
 }
 
 void
-summary_print_restart(const p2p_verdict *verdict)
+summary_print_restart(const p2p_verdict_record *verdict)
 {
-    if (verdict->has_newton_restart)
+    if (verdict->newton_restart)
         summary_field("Restart", "from a Newton point, which one node computed from the summed Jacobian or Hessian");
-    if (verdict->has_lbfgs_restart)
+    if (verdict->lbfgs_restart)
         summary_field("Restart", "from an L-BFGS point, which one node computed from the summed gradients");
 }
 
 const char *
 summary_measure_label(p2p_measure measure)
 {
-    if (measure == P2P_MEASURE_SUBOPTIMALITY)
+    if (measure == P2P_MEASURE_SUBOPTIMALITY_ESTIMATE)
         return "estimated f - f*";
-    return measure == P2P_MEASURE_BOUND ? "error bound" : "relative residual";
+    return measure == P2P_MEASURE_SUBOPTIMALITY_BOUND ? "error bound" : "relative residual";
 }
 
 void
-summary_print_bound(const p2p_verdict *verdict, p2p_end end)
+summary_print_bound(const p2p_verdict_record *verdict, p2p_end end)
 {
     char tolerance[48] = "";
 
-    if (verdict->measure != P2P_MEASURE_BOUND)
+    if (verdict->measure != P2P_MEASURE_SUBOPTIMALITY_BOUND)
         return;
     if (verdict->tolerance > 0)
         snprintf(tolerance, sizeof tolerance, " (tolerance %.3g)", verdict->tolerance);
-    summary_field("Error bound", "f - f* <= %.3g%s%s", verdict->figure,
+    summary_field("Error bound", "f - f* <= %.3g%s%s", verdict->optimality,
                   end == P2P_END_TOLERANCE ? "" : " at the last convergence check", tolerance);
 }
 

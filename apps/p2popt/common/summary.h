@@ -4,7 +4,7 @@
 
 #include "common/summary_field.h"
 
-#include <p2popt/node.h>
+#include <p2popt/internal/verdict_record.h>
 #include <p2popt/swarm.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -42,13 +42,13 @@ void summary_print_minibatches(uint64_t skipped, uint64_t clipped);
 /** Print the fields that begin every summary: Status, Problem, Network and Method. */
 void summary_print_run(const summary_run *run);
 /** Print the field Verdict, unless it would only repeat the outcome. */
-void summary_print_verdict(const p2p_verdict *verdict);
+void summary_print_verdict(const p2p_verdict_record *verdict);
 /** Print the field Restart for each kind of restart point that one node computed. */
-void summary_print_restart(const p2p_verdict *verdict);
+void summary_print_restart(const p2p_verdict_record *verdict);
 /** Returns the label of an optimality measure in a progress line. */
 const char *summary_measure_label(p2p_measure measure);
 /** Print the field Error bound, if the verdict has a bound on f - f*. */
-void summary_print_bound(const p2p_verdict *verdict, p2p_end end);
+void summary_print_bound(const p2p_verdict_record *verdict, p2p_end end);
 /** Print the fields Accuracy and Validation. Values that are NaN are omitted. */
 void summary_print_scores(double accuracy, double validation_loss, double validation_accuracy);
 /**

@@ -41,7 +41,8 @@ read_result(void *runs, const job_outcome *outcome)
         return p2p_fail(P2P_EIO, "this command ended without a result: %s", run->line);
     const json_t *verdict = json_object_get(result, "verdict");
     const char *outcome_name = json_string_value(json_object_get(verdict, "outcome"));
-    const char *proof = json_string_value(json_object_get(verdict, "proof"));
+    const char *certificate =
+        json_string_value(json_object_get(json_object_get(verdict, "diagnostics"), "certificate"));
 
     snprintf(run->error, sizeof run->error, "%s", error != NULL ? error : "");
     run->has_converged = outcome_name != NULL && strcmp(outcome_name, p2p_outcome_name(P2P_CONVERGED)) == 0;
@@ -49,7 +50,8 @@ read_result(void *runs, const job_outcome *outcome)
     run->bytes = json_number_at(result, "bytes_per_node");
     run->suboptimality = json_number_at(result, "gap");
     run->accuracy = json_number_at(result, "accuracy");
-    run->loss_ratio = proof != NULL && strcmp(proof, "given") == 0 ? json_number_at(verdict, "figure") : NAN;
+    run->loss_ratio =
+        certificate != NULL && strcmp(certificate, "valid") == 0 ? json_number_at(verdict, "optimality") : NAN;
     run->simulated_seconds = json_number_at(result, "virtual_seconds");
     run->absent_from = json_number_at(absence, "from_round");
     run->absent_until = json_number_at(absence, "until_round");

@@ -20,7 +20,7 @@ typedef struct {
 static bool
 is_stationary(const node_outcome *o)
 {
-    return o->last->verdict->outcome == P2P_STATIONARY;
+    return p2p_report_record(o->last).outcome == P2P_STATIONARY;
 }
 
 static p2p_status
@@ -63,12 +63,13 @@ void
 node_model_choose(node_outcome *o, const last_model *kept)
 {
     const p2p_end end = p2p_node_end(o->node);
-    const p2p_verdict verdict = node_verdict(o->node);
+    const p2p_verdict_record verdict = p2p_node_record(o->node);
 
     o->x = end != P2P_END_FAILED ? p2p_node_solution(o->node) : (p2p_view){ 0 };
     o->round = o->last->round;
     /* A certificate refers to the model after the final passes, which also follow a stop. */
-    const bool has_certificate = p2p_verdict_has_posts(&verdict) && verdict.proof != P2P_PROOF_TOO_FEW_POSTS;
+    const bool has_certificate =
+        p2p_verdict_has_statistics(&verdict) && verdict.certificate != P2P_CERTIFICATE_NO_QUORUM;
     /* After a stop, the node may also return the mean of all models, or the last point that passed a descent test. */
     const bool has_other_point = end == P2P_END_STOPPED && o->x.data != NULL && o->x.data != kept->source;
 
@@ -78,9 +79,9 @@ node_model_choose(node_outcome *o, const last_model *kept)
     }
 }
 
-/* The result borrows from `s`. */
+/* The result borrows from `s` and `verdict`. */
 static model_output
-model_of(const node_outcome *o, const solved *s)
+model_of(const node_outcome *o, const solved *s, const p2p_verdict_record *verdict)
 {
     const bool estimated = isnan(o->last->objective) && has_estimate(o);
     p2p_training training = { .problem = p2p_swarm_get(o->swarm, "problem"),
@@ -90,19 +91,19 @@ model_of(const node_outcome *o, const solved *s)
                               .swarm = o->swarm,
                               .value = estimated ? o->estimate.value : o->last->objective,
                               .value_is_estimate = estimated,
-                              .bound = model_output_bound(o->last->end, o->last->verdict),
+                              .bound = model_output_bound(o->last->end, verdict),
                               .tolerance = strtod(p2p_swarm_get(o->swarm, "tolerance"), NULL),
-                              .reached = model_output_reached(o->reached),
+                              .outcome = verdict->outcome,
                               .rounds = o->round,
                               .tolerated = p2p_swarm_tolerated(o->swarm),
                               .end = p2p_node_end(o->node),
-                              .verdict = o->last->verdict,
+                              .verdict = verdict,
                               .time = o->checked_at,
                               .hessian = s->hessian,
                               .is_stationary = is_stationary(o) };
 
     if (o->checked_at > 0)
-        training.bound = model_output_bound(P2P_END_TOLERANCE, o->last->verdict);
+        training.bound = model_output_bound(P2P_END_TOLERANCE, verdict);
     site_shares_describe(&o->shares, &training);
     return (model_output){ .problem = s->problem, .x = s->x, .training = training, .failed = o->failed };
 }
@@ -112,7 +113,8 @@ node_model_write(const node_outcome *o, const char *folder)
 {
     solved s = { 0 };
     p2p_status st = p2p_node_data(o->node) != NULL ? open_solved(&s, o) : P2P_OK;
-    const model_output model = model_of(o, &s);
+    const p2p_verdict_record verdict = p2p_report_record(o->last);
+    const model_output model = model_of(o, &s, &verdict);
 
     if (st == P2P_OK)
         st = model_output_write_in(&model, folder);
@@ -156,7 +158,8 @@ node_model_print(const node_outcome *o, FILE *out)
     solved s = { 0 };
 
     if (o->x.data != NULL && p2p_node_data(o->node) != NULL && open_solved(&s, o) == P2P_OK) {
-        const model_output model = model_of(o, &s);
+        const p2p_verdict_record verdict = p2p_report_record(o->last);
+        const model_output model = model_of(o, &s, &verdict);
 
         tree_advice_print(&(tree_advice_run){ .swarm = o->swarm,
                                               .problem = s.problem,
@@ -209,7 +212,7 @@ node_model_saved_estimate(p2p_node *node, const p2p_report *last)
 void
 node_model_estimate(node_estimate *self, p2p_node *node, p2p_swarm *swarm, uint32_t round, const p2p_report *last)
 {
-    kept_estimate kept = { last->local_objective, node_verdict(node).limit };
+    kept_estimate kept = { last->local_objective, p2p_node_record(node).round_limit };
     const p2p_topology *topology;
 
     if (!isnan(self->value) || !isfinite(kept.value) || p2p_swarm_tolerated(swarm) > 0)
@@ -223,13 +226,4 @@ node_model_estimate(node_estimate *self, p2p_node *node, p2p_swarm *swarm, uint3
         return;
     p2p_node_set_app_state(node, &kept, sizeof kept);
     self->value = kept.value;
-}
-
-p2p_verdict
-node_verdict(const p2p_node *node)
-{
-    p2p_verdict verdict = p2p_verdict_none();
-
-    p2p_node_verdict(node, &verdict);
-    return verdict;
 }

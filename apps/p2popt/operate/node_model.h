@@ -53,7 +53,4 @@ void node_model_estimate(node_estimate *self, p2p_node *node, p2p_swarm *swarm, 
 /** The estimate from the checkpoint of a run that has done all its rounds before this start; else NaN. */
 double node_model_saved_estimate(p2p_node *node, const p2p_report *last);
 
-/** Returns the verdict of a node, which may be NULL. */
-p2p_verdict node_verdict(const p2p_node *node);
-
 #endif

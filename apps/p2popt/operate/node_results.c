@@ -26,29 +26,18 @@ node_reached(p2p_node *node, const p2p_swarm *swarm)
         return 1;
     if (swarm_is_continuous(swarm))
         return p2p_node_end(node) == P2P_END_FAILED ? 0 : -1;
-    const p2p_verdict verdict = node_verdict(node);
+    const p2p_verdict_record verdict = p2p_node_record(node);
 
-    if (verdict.proof != P2P_PROOF_NONE)
+    if (verdict.certificate != P2P_CERTIFICATE_NONE)
         return run_certificate_reached(&verdict, node_has_tolerance(swarm));
     return node_has_tolerance(swarm) || verdict.outcome == P2P_NOT_CONVERGED ? 0 : -1;
-}
-
-static json_t *
-members_json(const p2p_verdict *verdict)
-{
-    json_t *members = json_array();
-
-    for (int seat = 0; seat < P2P_SEATS_MAX; seat++)
-        if (p2p_verdict_has_member(verdict, (size_t)seat))
-            json_array_append_new(members, json_integer(seat));
-    return members;
 }
 
 void
 node_print_json(const node_outcome *o, uint32_t rank)
 {
     const p2p_report *r = o->last;
-    const p2p_verdict verdict = node_verdict(o->node);
+    const p2p_verdict_record verdict = p2p_node_record(o->node);
     json_t *object = json_pack("{s:I, s:s, s:I, s:o, s:I, s:o, s:o, s:o}", "rank", (json_int_t)rank, "end",
                                run_end_name(p2p_node_end(o->node)), "rounds", (json_int_t)r->round, "local_objective",
                                json_number(r->local_objective), "bits_sent", (json_int_t)r->bits_sent, "seconds",
@@ -62,8 +51,6 @@ node_print_json(const node_outcome *o, uint32_t rank)
     json_object_set_new(object, "bytes_sent", json_integer((json_int_t)r->bytes_sent));
     json_object_set_new(object, "whole_run", json_boolean(!o->is_incomplete));
     json_object_set_new(object, "verdict", run_verdict_json(&verdict, o->failed));
-    if (swarm_has_seats(o->swarm))
-        json_object_set_new(json_object_get(object, "verdict"), "members", members_json(&verdict));
     site_shares_add_json(&o->shares, object);
     site_work_add_json(site_work_of(r), object);
     site_waits_add_json(r->waiting, object);
@@ -86,7 +73,7 @@ print_period(const p2p_report *last)
 
 /* A node knows the global objective only from a convergence check. */
 static void
-print_quality(const node_outcome *o, const p2p_verdict *verdict)
+print_quality(const node_outcome *o, const p2p_verdict_record *verdict)
 {
     const p2p_report *r = o->last;
     const bool is_certified = verdict->outcome == P2P_CONVERGED && verdict->measure < P2P_MEASURE_RESIDUAL;
@@ -131,7 +118,7 @@ void
 node_print_summary(const node_outcome *o, bool has_failed)
 {
     const p2p_report *r = o->last;
-    const p2p_verdict verdict = node_verdict(o->node);
+    const p2p_verdict_record verdict = p2p_node_record(o->node);
     const summary_traffic sent = { .bytes = (double)r->bytes_sent,
                                    .bits = (double)r->bits_sent,
                                    .vectors = (double)r->vectors_sent,

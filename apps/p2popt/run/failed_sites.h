@@ -65,7 +65,7 @@ size_t failed_sites_missing(const failed_sites *self, uint32_t round);
 /** Returns true if the result lacks a site that has contributed to this model file, which may be NULL. */
 bool failed_sites_lacks_part_of(const failed_sites *self, const json_t *model);
 /** Returns the verdict with the sites that the result lacks. */
-p2p_verdict failed_sites_verdict(const failed_sites *self, p2p_verdict verdict);
+p2p_verdict_record failed_sites_verdict(const failed_sites *self, p2p_verdict_record verdict);
 
 /**
  * Print a line each for the lacked, the unconfirmed and the failed sites, if any. swarm: for endpoints, or NULL.
@@ -76,8 +76,6 @@ void failed_sites_print(const failed_sites *self, const p2p_swarm *swarm, size_t
 json_t *failed_sites_json(const failed_sites *self);
 /** An array of the ranks that only unconfirmed notices name. self may be NULL. */
 json_t *failed_sites_unconfirmed_json(const failed_sites *self);
-/** An array of the ranks that the result lacks. self may be NULL. */
-json_t *failed_sites_lacked_json(const failed_sites *self);
 
 /** Exit status of a run that has ended with this outcome. spare: sites that its result may lack. */
 int failed_sites_status(const failed_sites *self, p2p_outcome outcome, size_t spare, bool allow_missing);

@@ -18,17 +18,9 @@ model_file(const char *path)
 }
 
 double
-model_output_bound(p2p_end end, const p2p_verdict *verdict)
+model_output_bound(p2p_end end, const p2p_verdict_record *verdict)
 {
-    return end == P2P_END_TOLERANCE && verdict->measure == P2P_MEASURE_BOUND ? verdict->figure : 0;
-}
-
-p2p_tolerance_state
-model_output_reached(int reached)
-{
-    if (reached < 0)
-        return P2P_TOLERANCE_NONE;
-    return reached ? P2P_TOLERANCE_REACHED : P2P_TOLERANCE_MISSED;
+    return end == P2P_END_TOLERANCE && verdict->measure == P2P_MEASURE_SUBOPTIMALITY_BOUND ? verdict->optimality : 0;
 }
 
 /* The lists have space for all nodes. */

@@ -13,9 +13,7 @@ typedef struct {
 } model_output;
 
 /** Returns the member `bound` of p2p_training. */
-double model_output_bound(p2p_end end, const p2p_verdict *verdict);
-/** reached: 1 or 0; -1 if there is no tolerance. */
-p2p_tolerance_state model_output_reached(int reached);
+double model_output_bound(p2p_end end, const p2p_verdict_record *verdict);
 
 /** Returns the model.json in a folder, or else the path itself. The next call replaces the result. */
 const char *model_file(const char *path);

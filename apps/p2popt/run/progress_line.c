@@ -76,8 +76,8 @@ describe(FILE *out, const progress_line *self, const p2p_round_figures *f)
     if (!isnan(left))
         fprintf(out, "  ETA %s", p2p_quantity_format(P2P_TIME, ceil(left)).s);
     progress_print_quality(out, f->accuracy, f->validation_value, f->validation_accuracy);
-    if (f->verdict.proof == P2P_PROOF_NONE)
-        print_number(out, summary_measure_label(f->verdict.measure), f->verdict.figure);
+    if (f->verdict.certificate == P2P_CERTIFICATE_NONE)
+        print_number(out, summary_measure_label(f->verdict.measure), f->verdict.optimality);
     print_number(out, "consensus distance", f->consensus_distance);
     fprintf(out, "  %s sent per node", p2p_quantity_format(P2P_SIZE, f->bytes).s);
     if (!isnan(round_time))

@@ -17,7 +17,7 @@ typedef struct {
 
 typedef struct {
     p2p_report report;
-    p2p_verdict verdict;
+    p2p_verdict_record verdict;
     p2p_report_details details;
 } report_head;
 
@@ -76,7 +76,7 @@ text_piece(const char *text)
 bool
 report_pipe_report(int fd, const p2p_report *report)
 {
-    report_head head = { *report, .verdict = report->verdict != NULL ? *report->verdict : p2p_verdict_none() };
+    report_head head = { *report, .verdict = p2p_report_record(report) };
     const piece absences = { report->absences, report->absence_count * sizeof *report->absences };
     const piece unconfirmed = { report->unconfirmed, report->unconfirmed_count * sizeof *report->unconfirmed };
     const piece missing = { report->missing, report->missing_count * sizeof *report->missing };
@@ -123,6 +123,7 @@ static bool
 handle_report(const unsigned char *bytes, size_t length, const report_handlers *handlers)
 {
     report_head head;
+    p2p_reported_verdict verdict;
     p2p_report report;
     size_t iterate;
 
@@ -132,7 +133,6 @@ handle_report(const unsigned char *bytes, size_t length, const report_handlers *
     length -= sizeof head;
     bytes += sizeof head;
     report = head.report;
-    report.verdict = &head.verdict;
     report.details = &head.details;
     if (head.details.share_count > length / sizeof *head.details.shares)
         return false;
@@ -158,6 +158,7 @@ handle_report(const unsigned char *bytes, size_t length, const report_handlers *
     if (report.missing_count > length / sizeof *report.missing)
         return false;
     report.missing = (const void *)bytes;
+    p2p_report_set_verdict(&report, &verdict, head.verdict);
     length -= report.missing_count * sizeof *report.missing;
     bytes += report.missing_count * sizeof *report.missing;
     if (memchr(bytes, '\0', length) == NULL)

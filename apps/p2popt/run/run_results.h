@@ -56,14 +56,14 @@ bool run_is_far(const run_outcome *outcome);
 /** Returns true if the model of a robust run has not settled within the limit of the rounds. */
 bool run_drifts(const run_outcome *outcome);
 /** As run_reached, for a run with max-byzantine. Only the verdict of the nodes counts. */
-int run_certificate_reached(const p2p_verdict *verdict, double tolerance);
+int run_certificate_reached(const p2p_verdict_record *verdict, double tolerance);
 /** 1 or 0; -1 if there is no tolerance. */
 int run_reached(const run_outcome *outcome);
 
 /** The verdict that the summary, --json and model.json report. */
-p2p_verdict run_verdict(const run_outcome *outcome);
+p2p_verdict_record run_verdict(const run_outcome *outcome);
 /** The member "verdict" of a result. */
-json_t *run_verdict_json(const p2p_verdict *verdict, const failed_sites *failed);
+json_t *run_verdict_json(const p2p_verdict_record *verdict, const failed_sites *failed);
 
 /** "rounds", "tolerance", "stopped", "failed" or "left". */
 const char *run_end_name(p2p_end end);

@@ -31,16 +31,16 @@ name_of(const site_shares *self, size_t rank)
 }
 
 static void
-print_excluded_names(const site_shares *self, const p2p_verdict *verdict)
+print_excluded_names(const site_shares *self, const p2p_verdict_record *verdict)
 {
-    for (uint32_t rank = 0; rank < verdict->sites; rank++)
+    for (uint32_t rank = 0; rank < verdict->nodes; rank++)
         if (name_of(self, rank) != NULL && p2p_verdict_excludes(verdict, rank))
             summary_field("Excluded", "site %u is \"%s\"", (unsigned)rank, name_of(self, rank));
 }
 
 /* An honest site with unusual data also stands out, so this only asks for a check. A simulated attacker needs none. */
 static void
-print_influential_site(const site_shares *self, const p2p_verdict *verdict)
+print_influential_site(const site_shares *self, const p2p_verdict_record *verdict)
 {
     const int rank = p2p_verdict_influential_site(verdict);
 
@@ -55,19 +55,20 @@ print_influential_site(const site_shares *self, const p2p_verdict *verdict)
 }
 
 static bool
-is_missing(const p2p_verdict *verdict, uint32_t rank)
+is_missing(const p2p_verdict_record *verdict, uint32_t rank)
 {
-    for (size_t k = 0; k < verdict->missing_count && k < sizeof verdict->missing / sizeof *verdict->missing; k++)
-        if (verdict->missing[k] == rank)
+    for (size_t k = 0; k < verdict->missing && k < sizeof verdict->first_missing / sizeof *verdict->first_missing;
+         k++)
+        if (verdict->first_missing[k] == rank)
             return true;
     return false;
 }
 
 /* The exclusion of a failed node or a simulated attacker says nothing about its data. */
 static bool
-excludes_unexpected_site(const site_shares *self, const p2p_verdict *verdict)
+excludes_unexpected_site(const site_shares *self, const p2p_verdict_record *verdict)
 {
-    for (uint32_t rank = 0; rank < verdict->sites; rank++)
+    for (uint32_t rank = 0; rank < verdict->nodes; rank++)
         if (p2p_verdict_excludes(verdict, rank) && !is_missing(verdict, rank) &&
             (self->attackers == NULL || !self->attackers[rank]))
             return true;
@@ -76,25 +77,27 @@ excludes_unexpected_site(const site_shares *self, const p2p_verdict *verdict)
 
 /* The outcome alone does not say for which sites the model is of any use. */
 static void
-print_advice(const site_shares *self, const p2p_verdict *verdict)
+print_advice(const site_shares *self, const p2p_verdict_record *verdict)
 {
-    if (self->observer == NULL && verdict->proof == P2P_PROOF_UNCOVERED && verdict->measure == P2P_MEASURE_LOSS_RATIO)
+    if (self->observer == NULL && verdict->certificate == P2P_CERTIFICATE_EXCLUDES_SELF &&
+        verdict->measure == P2P_MEASURE_LOSS_RATIO_BOUND)
         summary_field("Advice", "the run fails because a loss ratio is too weak a test to justify excluding a site; "
                                 "correct or remove the data of the excluded sites, or validate the model yourself");
-    else if (verdict->proof != P2P_PROOF_ABOVE_LIMIT && excludes_unexpected_site(self, verdict))
+    else if (verdict->certificate != P2P_CERTIFICATE_ABOVE_TOLERANCE && excludes_unexpected_site(self, verdict))
         summary_field("Advice",
                       "the model meets the tolerance on the covered sites; check the data of the excluded sites");
-    else if (verdict->proof == P2P_PROOF_ABOVE_LIMIT && verdict->measure == P2P_MEASURE_LOSS_RATIO)
+    else if (verdict->certificate == P2P_CERTIFICATE_ABOVE_TOLERANCE &&
+             verdict->measure == P2P_MEASURE_LOSS_RATIO_BOUND)
         summary_field("Advice",
                       "more rounds may lower this loss, unless it is caused by an attacker or an atypical site");
-    else if (verdict->proof == P2P_PROOF_ABOVE_LIMIT)
+    else if (verdict->certificate == P2P_CERTIFICATE_ABOVE_TOLERANCE)
         summary_field(
             "Advice",
             "the model could not be certified; the cause may be an attack, heterogeneous data or too few rounds");
 }
 
 void
-site_shares_print(const site_shares *self, const p2p_verdict *verdict)
+site_shares_print(const site_shares *self, const p2p_verdict_record *verdict)
 {
     const bool robust = (p2p_spec_traits("aggregator", self->aggregator) & P2P_SPEC_ROBUST) != 0;
 

@@ -21,7 +21,7 @@ typedef struct {
  * Print the aggregator, the attack, the excluded and influential sites, and advice. The mean without an attack prints
  * nothing.
  */
-void site_shares_print(const site_shares *self, const p2p_verdict *verdict);
+void site_shares_print(const site_shares *self, const p2p_verdict_record *verdict);
 /** Print a warning on standard error for each site that was left out. command: "run" or "node". */
 void site_shares_warn(const site_shares *self, const char *command);
 

@@ -138,7 +138,7 @@ print_notices(const job *self)
     if (self->info->end >= P2P_END_STOPPED)
         fprintf(stderr, "p2popt: notice: %s: training %s; see the fields end and rounds\n", self->model_path,
                 self->info->end == P2P_END_FAILED ? "ended in failure" : "was stopped early");
-    if (self->info->reached == P2P_TOLERANCE_MISSED)
+    if (self->info->outcome == P2P_NOT_CONVERGED)
         fprintf(stderr, "p2popt: notice: %s: training did not reach its tolerance\n", self->model_path);
     if (self->info->failed_sites > 0)
         fprintf(stderr, "p2popt: notice: %s: sites failed during training; see failed_sites\n", self->model_path);

@@ -236,7 +236,7 @@ model_of(const solution *s, const solve_request *r)
                                     .nodes = s->count,
                                     .value = s->found.value,
                                     .objective = s->objective,
-                                    .reached = model_output_reached(s->found.converged) };
+                                    .outcome = s->found.converged ? P2P_CONVERGED : P2P_NOT_CONVERGED };
 
     return (model_output){ .problem = s->parts[0], .x = s->x, .training = training, .failed = NULL };
 }

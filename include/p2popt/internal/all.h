@@ -31,6 +31,7 @@
 #include <p2popt/internal/table.h>
 #include <p2popt/internal/topology_details.h>
 #include <p2popt/internal/units.h>
+#include <p2popt/internal/verdict_record.h>
 #include <p2popt/tables.h>
 #include <p2popt/unstable/averager.h>
 #include <p2popt/unstable/invitation.h>

@@ -4,6 +4,7 @@
 
 #include <p2popt/internal/aggregator_details.h>
 #include <p2popt/internal/objective.h>
+#include <p2popt/internal/verdict_record.h>
 #include <p2popt/model.h>
 
 #ifdef __cplusplus
@@ -23,9 +24,9 @@ typedef struct {
     size_t unconfirmed_count;
     double value; /* f(x), or NaN if unknown */
     int value_is_estimate;
-    double bound;     /* upper bound on f(x) - f* from a convergence check at x, or 0 if there is none */
-    double tolerance; /* 0 if the run had none */
-    p2p_tolerance_state reached;
+    double bound;        /* upper bound on f(x) - f* from a convergence check at x, or 0 if there is none */
+    double tolerance;    /* 0 if the run had none */
+    p2p_outcome outcome; /* that of `verdict`, if there is one; P2P_NO_OUTCOME if unknown */
     uint32_t rounds;
     /** One flag per node, set if f excludes its data, as for a Byzantine node. May be NULL. */
     const unsigned char *ignored;
@@ -45,8 +46,7 @@ typedef struct {
     const char *attack;       /* simulated attack (see p2p_node_details), or NULL */
     const uint32_t *missing;  /* ranks of the sites that did not contribute, as in the final p2p_report */
     size_t missing_count;
-    /* Supplies the members (dynamic membership) and the optimality measure (continuous mode). May be NULL. */
-    const p2p_verdict *verdict;
+    const p2p_verdict_record *verdict; /* may be NULL */
     double time; /* continuous mode: Unix time of the convergence check in seconds; otherwise 0 */
     /**
      * The dim x dim Hessian over all sites, or NULL. It is used to drop collinear terms from an unpenalised

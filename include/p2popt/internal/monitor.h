@@ -8,6 +8,7 @@
 
 #include <p2popt/internal/aggregator_details.h>
 #include <p2popt/internal/objective.h>
+#include <p2popt/internal/verdict_record.h>
 #include <p2popt/node.h>
 
 #ifdef __cplusplus
@@ -34,10 +35,10 @@ typedef struct {
     /* With config.quality: the training accuracy at x, and the loss and accuracy on the held-out rows. */
     double accuracy, validation_value, validation_accuracy;
     /**
-     * The verdict of the latest report or, once the run has ended, of the result. In the latter case, no_better is
-     * computed from the objective if there is one.
+     * The verdict of the latest report or, once the run has ended, of the result. In the latter case,
+     * no_better_than is computed from the objective if there is one.
      */
-    p2p_verdict verdict;
+    p2p_verdict_record verdict;
 } p2p_round_figures;
 
 /** Called for each complete round, in ascending order. It must not call p2p_monitor_report. */

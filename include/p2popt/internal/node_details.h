@@ -6,6 +6,7 @@
 #include <p2popt/internal/aggregator_details.h>
 #include <p2popt/internal/filter.h>
 #include <p2popt/internal/monitor.h>
+#include <p2popt/internal/verdict_record.h>
 #include <p2popt/unstable/averager.h>
 
 #ifdef __cplusplus
@@ -173,14 +174,6 @@ P2P_API int p2p_monitor_has_result(const p2p_monitor *self, size_t rank, p2p_abs
 /** Return 1 if the data of site `rank` are missing from the result. Nodes that the monitor ignores always give 0. */
 P2P_API int p2p_monitor_lacks(const p2p_monitor *self, size_t rank);
 
-/** Return 1 if the run has ended and site `rank` is missing from this node's result. */
-P2P_API int p2p_node_lacks(const p2p_node *self, size_t rank);
-/**
- * Return 1 if the node knows that site `rank` is unreachable, or has lost the edge to it within the grace period.
- * This function is thread-safe.
- */
-P2P_API int p2p_node_misses(p2p_node *self, size_t rank);
-
 /** The state of a site as seen by another node. */
 typedef enum {
     P2P_SITE_UNKNOWN, /* nothing has been heard from it */
@@ -225,50 +218,11 @@ P2P_API void p2p_node_crash(p2p_node *self);
 /** Return 1 if the report's objective, accuracy and validation scores come from a final check. */
 P2P_API int p2p_report_has_scores(const p2p_report *report);
 
-/** Return an empty verdict, with `size` set and the measurements set to NaN. */
-P2P_API p2p_verdict p2p_verdict_none(void);
-/** Return 1 if a run has failed only because its result was not checked, so that the result may well be good. */
-P2P_API int p2p_verdict_lacks_check(const p2p_verdict *self);
-/**
- * Return the outcome of a run that includes all sites and has met its tolerance in this measure: P2P_STATIONARY for
- * P2P_MEASURE_GRADIENT, and P2P_CONVERGED otherwise.
- */
-P2P_API p2p_outcome p2p_outcome_at_tolerance(p2p_measure measure);
-/**
- * Return the static name of an optimality measure: "bound", "residual", "error", "gradient", "error-bound",
- * "error-estimate", "loss-ratio", "suboptimality" or "pooled". Return NULL for P2P_MEASURE_NONE or an unknown value.
- */
-P2P_API const char *p2p_measure_name(p2p_measure measure);
-
-/** Return the static name of a certificate status in JSON and Python, such as "given", or NULL for P2P_PROOF_NONE. */
-P2P_API const char *p2p_proof_name(p2p_proof proof);
-
-/**
- * Return 1 if the outcome of a robust run was decided by the sites' final statistics, or by there being too few of
- * them.
- */
-P2P_API int p2p_verdict_has_posts(const p2p_verdict *self);
-
-/** Return 1 if the certificate of a robust run covers site `rank`. Ranks from P2P_COVERED_MAX upwards give 0. */
-P2P_API int p2p_verdict_covers(const p2p_verdict *self, size_t rank);
-/** Return 1 if the run has a certificate, even one above the tolerance, and it or the refit leaves out site `rank`. */
-P2P_API int p2p_verdict_excludes(const p2p_verdict *self, size_t rank);
-/** Return the site with the largest influence if that is unusually large, and otherwise -1. */
-P2P_API int p2p_verdict_influential_site(const p2p_verdict *self);
-
 /**
  * Return 1 if the swarm's result stands although `failed` nodes have ended with `status`. This holds for up to
  * `max-byzantine` nodes that have diverged or timed out, or whose problem has failed.
  */
 P2P_API int p2p_swarm_survives(const p2p_swarm *swarm, p2p_status status, size_t failed);
-
-/** With dynamic membership, return 1 if the result includes member `rank`. */
-P2P_API int p2p_verdict_has_member(const p2p_verdict *self, size_t rank);
-/**
- * Record that a site is missing from the result. Add ranks in ascending order; those that do not fit in `missing` are
- * only counted. The outcome becomes P2P_PARTIAL unless it is P2P_NOT_CONVERGED.
- */
-P2P_API void p2p_verdict_add_missing(p2p_verdict *self, uint32_t rank);
 
 /**
  * Check a node's configuration for the errors that it would report before its first round, without opening a socket.

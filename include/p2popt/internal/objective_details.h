@@ -3,7 +3,7 @@
 #define P2POPT_OBJECTIVE_DETAILS_H
 
 #include <p2popt/internal/objective.h>
-#include <p2popt/verdict.h>
+#include <p2popt/internal/verdict_record.h>
 
 #ifdef __cplusplus
 extern "C" {
@@ -27,7 +27,7 @@ P2P_API int p2p_objective_omits_prox(const p2p_objective *self);
  *
  * @param gap the measure of p2p_objective_gap_kind at the result, or NaN.
  */
-P2P_API void p2p_objective_check(p2p_objective *self, double gap, p2p_verdict *verdict);
+P2P_API void p2p_objective_check(p2p_objective *self, double gap, p2p_verdict_record *verdict);
 
 /**
  * Remove the f_i of a failed or Byzantine node from the mean, and discard the reference solution. The call has no

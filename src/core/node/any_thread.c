@@ -225,15 +225,38 @@ p2p_node_end(const p2p_node *self)
     return p2pi_machine_look(self->driver.machine).end;
 }
 
+static p2p_status
+publish_verdict(const p2p_node *self, p2p_verdict *verdict, p2p_diagnostics *diagnostics)
+{
+    P2PI_HOLD_NODE_LOCK(self->node_lock);
+    const p2p_verdict_record record = p2pi_machine_verdict(self->driver.machine);
+
+    return p2p_verdict_publish(&record, p2pi_machine_missing(self->driver.machine), verdict, diagnostics);
+}
+
 p2p_status
 p2p_node_verdict(const p2p_node *self, p2p_verdict *out)
 {
-    if (self == NULL || out == NULL)
-        return p2pi_fail_null(__func__);
-    P2PI_HOLD_NODE_LOCK(self->node_lock);
-    const p2p_verdict verdict = p2pi_machine_verdict(self->driver.machine);
+    return self != NULL && out != NULL ? publish_verdict(self, out, NULL) : p2pi_fail_null(__func__);
+}
 
-    return p2pi_sized_write("p2p_verdict", out, &verdict, sizeof verdict);
+p2p_status
+p2p_node_diagnostics(const p2p_node *self, p2p_diagnostics *out)
+{
+    return self != NULL && out != NULL ? publish_verdict(self, NULL, out) : p2pi_fail_null(__func__);
+}
+
+p2p_verdict_record
+p2p_node_record(const p2p_node *self)
+{
+    if (self == NULL) {
+        p2p_verdict_record failed = p2p_verdict_none();
+
+        failed.end = P2P_END_FAILED;
+        return failed;
+    }
+    P2PI_HOLD_NODE_LOCK(self->node_lock);
+    return p2pi_machine_verdict(self->driver.machine);
 }
 
 int
@@ -264,15 +287,6 @@ p2p_node_give_value(p2p_node *self, double value)
 
     if (wanted != NULL)
         *wanted = isfinite(value) ? value : INFINITY; /* NaN is reserved for "no value given" */
-}
-
-int
-p2p_node_lacks(const p2p_node *self, size_t rank)
-{
-    if (self == NULL)
-        return 0;
-    P2PI_HOLD_NODE_LOCK(self->node_lock);
-    return p2pi_machine_lacks(self->driver.machine, rank);
 }
 
 p2p_status

@@ -2,7 +2,7 @@
 #ifndef P2PI_SWARM_VERDICT_H
 #define P2PI_SWARM_VERDICT_H
 
-#include <p2popt/verdict.h>
+#include <p2popt/internal/verdict_record.h>
 #include <stdbool.h>
 
 /**
@@ -13,10 +13,10 @@
  * @param verdicts the final verdict of each node, or NULL for a node without a result.
  * @return a rank, or `nodes` if no node has a result.
  */
-size_t p2pi_verdict_choose(const p2p_verdict *const *verdicts, size_t nodes);
+size_t p2pi_verdict_choose(const p2p_verdict_record *const *verdicts, size_t nodes);
 
 /** Returns true if a run with `max-byzantine` has ended without agreeing on a model, so that any may be poisoned. */
-bool p2pi_verdict_lacks_common_model(const p2p_verdict *verdict);
+bool p2pi_verdict_lacks_common_model(const p2p_verdict_record *verdict);
 /**
  * Choose the model with the smallest median distance to all models. If most are honest, then it is no further from an
  * honest model than the honest ones are from each other.

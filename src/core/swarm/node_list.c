@@ -3,6 +3,7 @@
 #include "core/swarm/seats.h"
 
 #include <p2popt/internal/swarm_details.h>
+#include <p2popt/internal/verdict_record.h>
 #include <string.h>
 
 /* Vacant seats count as nodes. Without a list of nodes, the size is that of the topology once it has been built. */

@@ -13,6 +13,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <p2popt/internal/swarm_details.h>
+#include <p2popt/internal/verdict_record.h>
 #include <p2popt/unstable/invitation.h>
 #include <sodium.h>
 #include <stdio.h>

@@ -12,7 +12,8 @@ libinternal_la_SOURCES += \
 	%D%/model_npz.c %D%/model_npz.h \
 	%D%/model_point.c \
 	%D%/model_rows.c \
-	%D%/prediction.c
+	%D%/prediction.c \
+	%D%/verdict_json.c %D%/verdict_json.h
 else
 libinternal_la_SOURCES += %D%/model_left_out.c
 endif

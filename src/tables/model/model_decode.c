@@ -212,13 +212,29 @@ take_settings(p2p_model *self)
     return features > 0 && features <= UINT32_MAX ? P2P_OK : refuse("feature_count", "an integer above 0");
 }
 
+/*
+ * Format 1 has a verdict without `success`, or only `reached`. It also calls an inexact run approximate if nothing
+ * has checked it, in which case the verdict has no measure.
+ */
+static p2p_outcome
+outcome_of(const json_t *document)
+{
+    const json_t *verdict = json_object_get(document, "verdict"), *reached = json_object_get(document, "reached");
+    const char *name = text_of(verdict, "outcome");
+
+    for (int outcome = P2P_CONVERGED; name != NULL && outcome <= P2P_NOT_CONVERGED; outcome++)
+        if (strcmp(name, p2p_outcome_name((p2p_outcome)outcome)) == 0)
+            return outcome == P2P_APPROXIMATE && text_of(verdict, "measure") == NULL ? P2P_UNCHECKED
+                                                                                     : (p2p_outcome)outcome;
+    if (!json_is_boolean(reached))
+        return P2P_NO_OUTCOME;
+    return json_is_true(reached) ? P2P_CONVERGED : P2P_NOT_CONVERGED;
+}
+
 static void
 take_run(p2p_model *self)
 {
-    const json_t *reached = json_object_get(self->document, "reached");
-
-    if (json_is_boolean(reached))
-        self->info.reached = json_is_true(reached) ? P2P_TOLERANCE_REACHED : P2P_TOLERANCE_MISSED;
+    self->info.outcome = outcome_of(self->document);
     self->info.end = (p2p_end)(1 + choice_of(self->document, "end", (const char *const[]){ P2PI_MODEL_ENDS, NULL }));
     self->info.failed_sites = json_array_size(json_object_get(self->document, "failed_sites"));
     self->info.unconfirmed_sites = json_array_size(json_object_get(self->document, "unconfirmed_sites"));

@@ -2,10 +2,10 @@
 #include "tables/model/model_encode.h"
 
 #include "core/base/json/json_values.h"
-#include "core/base/sized.h"
 #include "core/base/text.h"
 #include "core/swarm/node_names.h"
 #include "core/swarm/seats.h"
+#include "tables/model/verdict_json.h"
 
 #include <math.h>
 #include <p2popt/internal/node_details.h>
@@ -214,10 +214,10 @@ check_json(const p2p_training *t)
     if (t->verdict == NULL || t->time <= 0 || gmtime_r(&seconds, &utc) == NULL)
         return all;
     strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%SZ", &utc);
-    json_object_set_new(all, "check",
-                        json_pack("{s:s, s:s, s:s?, s:o}", "time", text, "outcome",
-                                  p2p_outcome_name(t->verdict->outcome), "measure",
-                                  p2p_measure_name(t->verdict->measure), "figure", json_number(t->verdict->figure)));
+    json_object_set_new(
+        all, "check",
+        json_pack("{s:s, s:s, s:s?, s:o}", "time", text, "outcome", p2p_outcome_name(t->verdict->outcome), "measure",
+                  p2p_measure_name(t->verdict->measure), "optimality", json_number(t->verdict->optimality)));
     return all;
 }
 
@@ -300,42 +300,26 @@ end_json(const p2p_training *t)
 }
 
 /*
- * A subset of the member "verdict" of --json, which keeps the files of sites with the same result identical. A failed
+ * The members that describe one node are null, which keeps the files of sites with the same result identical. A failed
  * run saves its last finite model, about which its verdict says nothing.
  */
 static json_t *
 verdict_json(const p2p_training *t)
 {
-    const p2p_verdict *v = t->verdict;
-    json_t *object, *covered, *excluded, *influence;
-
-    if (v == NULL || t->end == P2P_END_FAILED)
+    if (t->end == P2P_END_FAILED || (t->verdict == NULL && t->outcome == P2P_NO_OUTCOME))
         return json_null();
-    object = json_pack("{s:s, s:s?, s:o}", "outcome", p2p_outcome_name(v->outcome), "measure",
-                       p2p_measure_name(v->measure), "figure", json_number(v->figure));
-    if (v->size >= P2PI_SIZE_WITH(p2p_verdict, had_standby) && v->had_standby)
-        json_object_set_new(object, "had_standby", json_true());
-    if (v->size >= P2PI_SIZE_WITH(p2p_verdict, has_newton_restart) && v->has_newton_restart)
-        json_object_set_new(object, "has_newton_restart", json_true());
-    if (v->size >= P2PI_SIZE_WITH(p2p_verdict, has_lbfgs_restart) && v->has_lbfgs_restart)
-        json_object_set_new(object, "has_lbfgs_restart", json_true());
-    if (v->proof == P2P_PROOF_NONE)
-        return object;
-    covered = json_array();
-    excluded = json_array();
-    influence = json_array();
-    for (size_t rank = 0; rank < t->nodes; rank++) {
-        if (p2p_verdict_covers(v, rank))
-            json_array_append_new(covered, json_integer((json_int_t)rank));
-        if (p2p_verdict_excludes(v, rank))
-            json_array_append_new(excluded, json_integer((json_int_t)rank));
-        if (v->size >= P2PI_SIZE_WITH(p2p_verdict, influence) && rank < v->influence_count)
-            json_array_append_new(influence, json_number(v->influence[rank]));
-    }
-    json_object_update_new(object, json_pack("{s:o, s:s, s:o}", "tolerance", json_number(v->tolerance), "proof",
-                                             p2p_proof_name(v->proof), "covered", covered));
-    json_object_set_new(object, "excluded", excluded);
-    json_object_set_new(object, "influence", influence);
+    if (t->verdict != NULL)
+        return p2pi_verdict_common_json(t->verdict, t->missing_count == t->verdict->missing ? t->missing : NULL);
+    /* The model comes from a centralised solver, which reports only its outcome. */
+    p2p_verdict_record record = p2p_verdict_none();
+
+    record.end = P2P_END_ROUNDS;
+    record.outcome = t->outcome;
+    record.objective = t->value;
+    record.nodes = record.ranks = (uint32_t)t->nodes;
+    json_t *object = p2pi_verdict_common_json(&record, NULL);
+
+    json_object_set_new(object, "message", json_string(p2p_outcome_name(t->outcome)));
     return object;
 }
 

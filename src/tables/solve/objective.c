@@ -424,21 +424,21 @@ p2pi_objective_has_risen(p2p_objective *self, const p2p_model *start, const doub
 
 /* Returns the trivial model, if any, that a result with this value (or gap, for a game) fails to beat: the initial
  * point or, in a robust run, the best constant prediction. */
-p2p_likeness
+p2p_baseline
 p2pi_objective_no_better(p2p_objective *self, double value, double gap)
 {
     p2p_problem *first = self->mean.count > 0 ? self->mean.parts[0] : NULL;
     double *x = first != NULL && !p2pi_problem_starts_apart(first) ? calloc(self->mean.dim, sizeof *x) : NULL;
     double before = NAN;
-    p2p_likeness no_better = P2P_LIKE_NONE;
+    p2p_baseline no_better = P2P_BASELINE_NONE;
 
     if (x != NULL && p2p_problem_start(first, (p2p_vec){ x, self->mean.dim, P2P_F64 }) == P2P_OK) {
         if (p2p_problem_flags(first) & P2P_PROBLEM_VI)
-            no_better = gap >= p2pi_objective_gap(self, x, NAN) ? P2P_LIKE_START : P2P_LIKE_NONE;
+            no_better = gap >= p2pi_objective_gap(self, x, NAN) ? P2P_BASELINE_INITIAL_POINT : P2P_BASELINE_NONE;
         else if (p2p_objective_value(self, x, &before) == P2P_OK && value >= before)
-            no_better = P2P_LIKE_START;
+            no_better = P2P_BASELINE_INITIAL_POINT;
         else if (self->is_robust && value >= best_constant(self, x, before))
-            no_better = P2P_LIKE_CONSTANT;
+            no_better = P2P_BASELINE_CONSTANT;
     }
     free(x);
     return no_better;
@@ -472,7 +472,7 @@ reference_gap(p2p_objective *self)
 }
 
 void
-p2p_objective_check(p2p_objective *self, double gap, p2p_verdict *verdict)
+p2p_objective_check(p2p_objective *self, double gap, p2p_verdict_record *verdict)
 {
     const double tolerance = self->is_robust ? ROBUST_POOLED_TOLERANCE : POOLED_TOLERANCE;
 
@@ -482,10 +482,10 @@ p2p_objective_check(p2p_objective *self, double gap, p2p_verdict *verdict)
     const double error = is_rounding ? 0 : fabs(gap) / fmax(reference_gap(self), 0);
 
     if (error <= tolerance)
-        verdict->outcome = verdict->missing_count > 0 ? P2P_PARTIAL : P2P_APPROXIMATE;
-    if (verdict->measure == P2P_MEASURE_LOSS_RATIO) /* `proof` and `covered` refer to it */
+        verdict->outcome = verdict->missing > 0 ? P2P_PARTIAL : P2P_APPROXIMATE;
+    if (verdict->measure == P2P_MEASURE_LOSS_RATIO_BOUND) /* `certificate` and `covered` refer to it */
         return;
-    verdict->measure = P2P_MEASURE_POOLED;
-    verdict->figure = error;
+    verdict->is_pooled = 1;
+    verdict->optimality = error;
     verdict->tolerance = tolerance;
 }

@@ -6,7 +6,7 @@
 #include "tables/solve/mean_problem.h"
 
 #include <p2popt/internal/objective.h>
-#include <p2popt/verdict.h>
+#include <p2popt/internal/verdict_record.h>
 #include <stdbool.h>
 
 struct p2p_objective {
@@ -28,7 +28,7 @@ struct p2p_objective {
 /** The measure of p2p_objective_gap_kind at x, or NaN. value: p2p_objective_value at x. */
 double p2pi_objective_gap(p2p_objective *self, const double *x, double value);
 /** Returns no_better of the verdict for a point with this value and this measure. 0 if that is unknown. */
-p2p_likeness p2pi_objective_no_better(p2p_objective *self, double value, double gap);
+p2p_baseline p2pi_objective_no_better(p2p_objective *self, double value, double gap);
 /** Apply p2pi_loss_has_risen to a result x with this value. `start` is NULL without a warm start. */
 bool p2pi_objective_has_risen(p2p_objective *self, const struct p2p_model *start, const double *x, double value);
 

@@ -25,6 +25,8 @@ bowl(void *user, size_t rank, const double *x, double *g)
     return P2P_OK;
 }
 
+static p2p_participation participation[8];
+static p2p_diagnostics diagnostics = { .size = sizeof diagnostics, .participation = participation, .capacity = 8 };
 static const p2p_solve_config usual = { .size = sizeof usual, .dim = 2, .gradient = bowl };
 
 START_TEST(a_limit_of_the_rounds_keeps_the_verdict)
@@ -72,7 +74,7 @@ round_bowl(void *user, size_t rank, const double *x, double *g)
     return P2P_OK;
 }
 
-/* With three nodes, f - f* = (x[0] - 1)^2 + 1.5 (x[1] - 1)^2. verdict.figure must be an upper bound on it. */
+/* With three nodes, f - f* = (x[0] - 1)^2 + 1.5 (x[1] - 1)^2. verdict.optimality must be an upper bound on it. */
 START_TEST(a_declared_convexity_gives_a_bound)
 {
     p2p_solve_config problem = {
@@ -82,8 +84,8 @@ START_TEST(a_declared_convexity_gives_a_bound)
     p2p_verdict verdict = { .size = sizeof verdict };
 
     ck_ok(p2p_solve_in_process(&problem, 3, x, &verdict));
-    ck_assert(verdict.outcome == P2P_CONVERGED && verdict.measure == P2P_MEASURE_BOUND);
-    ck_assert_double_le(pow(x[0] - 1, 2) + 1.5 * pow(x[1] - 1, 2), verdict.figure);
+    ck_assert(verdict.outcome == P2P_CONVERGED && verdict.measure == P2P_MEASURE_SUBOPTIMALITY_BOUND);
+    ck_assert_double_le(pow(x[0] - 1, 2) + 1.5 * pow(x[1] - 1, 2), verdict.optimality);
     problem.strong_convexity = -1;
     ck_assert_int_eq(p2p_solve_in_process(&problem, 3, x, &verdict), P2P_EINVAL);
     ck_assert_ptr_nonnull(strstr(p2p_last_error(), "convexity is -1"));
@@ -93,7 +95,7 @@ START_TEST(a_declared_convexity_gives_a_bound)
      */
     problem.size = offsetof(p2p_solve_config, strong_convexity);
     ck_ok(p2p_solve_in_process(&problem, 3, x, &verdict));
-    ck_assert_int_ne(verdict.measure, P2P_MEASURE_BOUND);
+    ck_assert_int_ne(verdict.measure, P2P_MEASURE_SUBOPTIMALITY_BOUND);
 }
 END_TEST
 
@@ -124,16 +126,19 @@ narrow_bowl(void *user, size_t rank, const double *x, double *g)
 
 START_TEST(a_robust_call_settles_in_any_units)
 {
-    const p2p_solve_config problem = {
-        .size = sizeof problem, .dim = 2, .gradient = narrow_bowl, .settings = "max-byzantine=1 rounds=5000"
-    };
+    const p2p_solve_config problem = { .size = sizeof problem,
+                                       .dim = 2,
+                                       .gradient = narrow_bowl,
+                                       .settings = "max-byzantine=1 rounds=5000",
+                                       .diagnostics = &diagnostics };
     double x[2] = { 0, 0 };
     p2p_verdict verdict = { .size = sizeof verdict };
 
     ck_ok(p2p_solve_in_process(&problem, 4, x, &verdict));
-    /* `covered` is a bit mask of the nodes that the certificate includes, here 0 to 2. */
     ck_assert_int_eq(verdict.outcome, P2P_APPROXIMATE);
-    ck_assert(verdict.proof == P2P_PROOF_GIVEN && verdict.covered[0] == 7 && verdict.baseline == P2P_LIKE_ONE_SITE);
+    ck_assert(diagnostics.certificate == P2P_CERTIFICATE_VALID && diagnostics.baseline == P2P_BASELINE_LOCAL_MODEL);
+    ck_assert(verdict.success && verdict.excluded == 1 && participation[3] == P2P_NODE_EXCLUDED);
+    ck_assert(participation[2] == P2P_NODE_INCLUDED && participation[4] == P2P_NODE_VACANT);
     ck_assert_double_eq_tol(x[0], 1, 1e-6);
     ck_assert_double_eq_tol(x[1], 1e6, 1);
 }
@@ -169,7 +174,7 @@ START_TEST(four_honest_sensors_succeed)
             readings[rank] = 21 + 0.2 * radius * cos(2 * M_PI * erand48(seed));
         }
         ck_ok(p2p_solve_in_process(&problem, 4, &x, &verdict));
-        good += verdict.outcome == P2P_APPROXIMATE && verdict.covered[0] == 0xf && fabs(x - 21) < 0.4;
+        good += verdict.outcome == P2P_APPROXIMATE && verdict.excluded == 0 && fabs(x - 21) < 0.4;
     }
     ck_assert_int_ge(good, 19);
 }
@@ -194,13 +199,15 @@ START_TEST(a_broken_node_is_one_of_the_tolerated_faults)
                                        .dim = 1,
                                        .gradient = broken_bowl,
                                        .user = &broken,
+                                       .diagnostics = &diagnostics,
                                        .settings =
                                            _i == 0 ? "max-byzantine=1" : "max-byzantine=1 method=byz-ef21:step=0.5" };
     double x = 0;
     p2p_verdict verdict = { .size = sizeof verdict };
 
     ck_ok(p2p_solve_in_process(&problem, 5, &x, &verdict));
-    ck_assert(verdict.outcome == P2P_PARTIAL && verdict.proof == P2P_PROOF_GIVEN && verdict.covered[0] == 0x1e);
+    ck_assert(verdict.outcome == P2P_PARTIAL && diagnostics.certificate == P2P_CERTIFICATE_VALID && verdict.success);
+    ck_assert(verdict.missing == 1 && verdict.excluded == 0 && participation[0] == P2P_NODE_MISSING);
     ck_assert_double_eq_tol(x, 2.5, 0.6);
     broken = 2;
     ck_assert_int_eq(p2p_solve_in_process(&problem, 5, &x, &verdict), P2P_EUSER);
@@ -239,7 +246,7 @@ START_TEST(a_loss_that_has_risen_is_not_converged)
 
     failing_call = 0;
     ck_ok(p2p_solve_in_process(&problem, 3, (double[]){ 0 }, &verdict));
-    ck_assert_int_eq(verdict.outcome, _i == 0 ? P2P_NOT_CONVERGED : P2P_APPROXIMATE);
+    ck_assert_int_eq(verdict.outcome, _i == 0 ? P2P_NOT_CONVERGED : P2P_UNCHECKED);
 }
 END_TEST
 
@@ -268,22 +275,23 @@ START_TEST(a_rise_allows_for_the_prox_and_for_rounding)
 {
     static const struct {
         const char *settings;
-        p2p_likeness no_better;
-    } cases[] = { { "method=dgd:step=0.5 rounds=6", P2P_LIKE_NONE },
-                  { "method=nids:step=3,prox=l1:lambda=0.01 rounds=6", P2P_LIKE_START },
-                  { "method=nids:step=3,prox=l1:lambda=0.01 rounds=6 tolerance=0", P2P_LIKE_NONE },
-                  { "method=nids:step=0.5,prox=l1:lambda=0.5 rounds=6", P2P_LIKE_NONE },
-                  { "method=nids:step=0.5,prox=(box:lo=3,hi=4) rounds=6", P2P_LIKE_NONE } };
+        p2p_baseline no_better;
+    } cases[] = { { "method=dgd:step=0.5 rounds=6", P2P_BASELINE_NONE },
+                  { "method=nids:step=3,prox=l1:lambda=0.01 rounds=6", P2P_BASELINE_INITIAL_POINT },
+                  { "method=nids:step=3,prox=l1:lambda=0.01 rounds=6 tolerance=0", P2P_BASELINE_NONE },
+                  { "method=nids:step=0.5,prox=l1:lambda=0.5 rounds=6", P2P_BASELINE_NONE },
+                  { "method=nids:step=0.5,prox=(box:lo=3,hi=4) rounds=6", P2P_BASELINE_NONE } };
     const p2p_solve_config problem = { .size = sizeof problem,
                                        .dim = 1,
                                        .gradient = shared_bowl,
                                        .settings = cases[_i].settings,
-                                       .objective = loss_of_shared_bowl };
+                                       .objective = loss_of_shared_bowl,
+                                       .diagnostics = &diagnostics };
     p2p_verdict verdict = { .size = sizeof verdict };
 
     failing_call = 0;
     ck_ok(p2p_solve_in_process(&problem, 3, (double[]){ 1 }, &verdict));
-    ck_assert_int_eq(verdict.no_better, cases[_i].no_better);
+    ck_assert_int_eq(diagnostics.no_better_than, cases[_i].no_better);
 }
 END_TEST
 
@@ -322,19 +330,26 @@ START_TEST(a_zero_entry_does_not_defeat_the_tolerance)
         best[k] = sin(k / 7.0);
     ck_ok(p2p_solve_in_process(&problem, CHAIN_NODES, x, &verdict));
     ck_assert(verdict.outcome == P2P_CONVERGED || best[0] != 0);
-    for (int k = 0; k < CHAIN_DIM && p2p_verdict_is_success(&verdict, 0); k++)
+    for (int k = 0; k < CHAIN_DIM && verdict.success; k++)
         ck_assert_double_eq_tol(x[k], best[k], 2e-3 * (best[k] != 0 ? fabs(best[k]) : 1));
 }
 END_TEST
 
 /* The second argument is the number of sites that may be missing. */
-START_TEST(success_needs_a_verdict_and_enough_sites)
+START_TEST(an_error_is_repeated_in_the_verdict)
 {
-    const p2p_verdict empty = { .size = sizeof empty };
-    const p2p_verdict partial = { .size = sizeof partial, .outcome = P2P_PARTIAL, .sites = 7, .missing_count = 2 };
+    p2p_solve_config problem = usual;
+    p2p_verdict verdict = { .size = sizeof verdict };
+    double x[2] = { 9, 9 };
 
-    ck_assert(!p2p_verdict_is_success(NULL, 0) && !p2p_verdict_is_success(&empty, 0));
-    ck_assert(!p2p_verdict_is_success(&partial, 1) && p2p_verdict_is_success(&partial, 2));
+    ck_ok(p2p_solve_in_process(&problem, 2, x, &verdict));
+    ck_assert(verdict.success && verdict.reason == P2P_REASON_NONE);
+    ck_assert_int_eq(p2p_solve(NULL, "swarm.yaml", "key", x, &verdict), P2P_EINVAL);
+    ck_assert(!verdict.success && verdict.outcome == P2P_NO_OUTCOME && verdict.reason == P2P_REASON_ERROR);
+    ck_assert_str_eq(verdict.message, p2p_last_error());
+    problem.diagnostics = &(p2p_diagnostics){ .size = 0 };
+    ck_fails(p2p_solve_in_process(&problem, 2, x, &verdict), P2P_EINVAL, "p2p_diagnostics: size 0");
+    ck_assert_str_eq(verdict.message, p2p_last_error());
 }
 END_TEST
 
@@ -350,17 +365,18 @@ START_TEST(the_last_check_has_the_loss_and_the_slope)
                                  .gradient = noisy_bowl,
                                  .user = seed,
                                  .settings = "rounds=200",
-                                 .objective = loss_of_bowl };
+                                 .objective = loss_of_bowl,
+                                 .diagnostics = &diagnostics };
     p2p_verdict verdict = { .size = sizeof verdict };
 
     failing_call = 0;
     ck_ok(p2p_solve_in_process(&problem, 3, (double[]){ 0 }, &verdict));
-    ck_assert(verdict.outcome == P2P_APPROXIMATE && verdict.motion == P2P_MOTION_NONE);
-    ck_assert_double_eq_tol(verdict.start_value, 14.0 / 6, 1e-12);
-    ck_assert_double_eq_tol(verdict.value, 2.0 / 6, 1e-3);
+    ck_assert(verdict.outcome == P2P_UNCHECKED && diagnostics.trend == P2P_TREND_NONE);
+    ck_assert_double_eq_tol(diagnostics.initial_objective, 14.0 / 6, 1e-12);
+    ck_assert_double_eq_tol(verdict.objective, 2.0 / 6, 1e-3);
     problem.settings = "rounds=8";
     ck_ok(p2p_solve_in_process(&problem, 3, (double[]){ 0 }, &verdict));
-    ck_assert_int_ne(verdict.motion, P2P_MOTION_NONE);
+    ck_assert_int_ne(diagnostics.trend, P2P_TREND_NONE);
     failing_call = 1;
     ck_assert_int_eq(p2p_solve_in_process(&problem, 3, (double[]){ 0 }, &verdict), P2P_EUSER);
     ck_assert_ptr_nonnull(strstr(p2p_last_error(), "value of node"));
@@ -385,7 +401,7 @@ START_TEST(each_failure_of_the_gradient_ends_the_call)
         calls = 0;
         ck_fails(p2p_solve_in_process(&usual, 2, x, &verdict), P2P_EUSER, "the sensor is broken");
         ck_assert_uint_eq(calls, failing_call);
-        ck_assert(x[0] == 9 && x[1] == 9 && verdict.outcome == P2P_UNCHECKED);
+        ck_assert(x[0] == 9 && x[1] == 9 && verdict.outcome == P2P_NO_OUTCOME);
     }
     failing_call = 0;
 }
@@ -494,6 +510,7 @@ observe(void *user, const double *x, const p2p_verdict *progress)
     observed_run *run = user;
 
     ck_assert(isfinite(x[0]));
+    ck_assert(!progress->success && progress->outcome == P2P_NO_OUTCOME && progress->message[0] == '\0');
     ck_assert_uint_eq(progress->rounds, run->progress.rounds + 1);
     ck_assert_uint_eq(progress->gradients, run->gradients);
     ck_assert_uint_ge(progress->bytes_sent, run->progress.bytes_sent);
@@ -524,7 +541,7 @@ START_TEST(the_verdict_has_the_objective_and_the_work)
     problem.lower = (const double[]){ 2 };
     ck_ok(p2p_solve_in_process(&problem, 4, (double[]){ 5 }, &verdict));
     ck_assert_int_eq(verdict.outcome, P2P_CONVERGED);
-    ck_assert_double_eq_tol(verdict.value, (4 + 1 + 0 + 1) / 4.0, 1e-6);
+    ck_assert_double_eq_tol(verdict.objective, (4 + 1 + 0 + 1) / 4.0, 1e-6);
     ck_assert_uint_eq(verdict.rounds, run.progress.rounds + 1);
     ck_assert_uint_eq(verdict.gradients, run.gradients);
     ck_assert(run.progress.bytes_sent > 0 && verdict.bytes_sent >= run.progress.bytes_sent);
@@ -532,7 +549,7 @@ START_TEST(the_verdict_has_the_objective_and_the_work)
     run = (observed_run){ 0 };
     problem.objective = NULL;
     ck_ok(p2p_solve_in_process(&problem, 4, (double[]){ 5 }, &verdict));
-    ck_assert_double_nan(verdict.value);
+    ck_assert_double_nan(verdict.objective);
 }
 END_TEST
 
@@ -547,7 +564,7 @@ START_TEST(the_objective_includes_the_regulariser_with_and_without_convergence)
     problem.set = "l1:lambda=1";
     ck_ok(p2p_solve_in_process(&problem, 4, &x, &verdict));
     ck_assert_int_eq(verdict.outcome == P2P_NOT_CONVERGED, _i == 0);
-    ck_assert_double_eq_tol(verdict.value, x * x - 3 * x + 3.5 + fabs(x), 1e-9);
+    ck_assert_double_eq_tol(verdict.objective, x * x - 3 * x + 3.5 + fabs(x), 1e-9);
 }
 END_TEST
 
@@ -563,9 +580,10 @@ START_TEST(a_stop_returns_the_latest_iterate)
 
     ck_ok(p2p_solve_in_process(&problem, 4, &x, &verdict));
     ck_assert_int_eq(verdict.outcome, _i == 0 ? P2P_NOT_CONVERGED : P2P_UNCHECKED);
+    ck_assert_int_eq(verdict.reason, _i == 0 ? P2P_REASON_STOPPED : P2P_REASON_NONE);
     ck_assert_uint_eq(run.progress.rounds, 2);
     ck_assert(verdict.rounds >= 2 && verdict.rounds < 10 && fabs(x) < 50);
-    ck_assert_double_eq_tol(verdict.value, x * x - 3 * x + 3.5, 1e-9);
+    ck_assert_double_eq_tol(verdict.objective, x * x - 3 * x + 3.5, 1e-9);
 }
 END_TEST
 
@@ -698,7 +716,7 @@ START_TEST(a_signal_or_a_thread_cancels_the_call)
     calls = 0;
     ck_fails(p2p_solve_in_process(&endless, 2, x, &verdict), P2P_ECANCELED, "application cancelled");
     cancel_real_nodes(x, &verdict);
-    ck_assert(x[0] == 9 && x[1] == 9 && verdict.outcome == P2P_UNCHECKED);
+    ck_assert(x[0] == 9 && x[1] == 9 && verdict.outcome == P2P_NO_OUTCOME);
     leave_swarm_folder(&folder);
 }
 END_TEST
@@ -746,7 +764,7 @@ START_TEST(real_nodes_report_their_run)
 
         ck_assert_int_eq(nodes[rank].status, P2P_OK);
         ck_assert_int_eq(verdict->outcome, _i == 0 ? P2P_CONVERGED : P2P_UNCHECKED);
-        ck_assert(_i == 0 ? fabs(verdict->value - 0.25) < 1e-9 : isnan(verdict->value));
+        ck_assert(_i == 0 ? fabs(verdict->objective - 0.25) < 1e-9 : isnan(verdict->objective));
         ck_assert(fabs(nodes[rank].x) < 50 && verdict->bytes_sent > 0);
         ck_assert(verdict->rounds >= 2 && verdict->rounds == nodes[0].verdict.rounds);
     }
@@ -864,15 +882,14 @@ START_TEST(the_verdict_begins_with_a_wrong_gradient)
                                        .dim = CYCLE_DIM,
                                        .gradient = cycle_gradient,
                                        .objective = cycle_value,
-                                       .user = &mistakes[_i] };
+                                       .user = &mistakes[_i],
+                                       .diagnostics = &diagnostics };
     p2p_verdict verdict = { .size = sizeof verdict };
     double x[CYCLE_DIM] = { 0 };
 
     ck_ok(p2p_solve_in_process(&problem, 4, x, &verdict));
-    const p2p_text text = p2p_verdict_text(&verdict);
-
-    ck_assert_msg(strstr(text.s, mistakes[_i].beginning) == text.s, "%s", text.s);
-    ck_assert_uint_eq(verdict.has_wrong_gradient, _i > 0);
+    ck_assert_msg(strstr(verdict.message, mistakes[_i].beginning) == verdict.message, "%s", verdict.message);
+    ck_assert_int_eq(diagnostics.wrong_gradient, _i > 0);
 }
 END_TEST
 
@@ -892,7 +909,7 @@ one_call_suite(void)
     tcase_add_test(all, single_precision_respects_the_bounds);
     tcase_add_test(all, a_declared_convexity_gives_a_bound);
     tcase_add_test(all, batch_declares_stochastic_gradients);
-    tcase_add_test(all, success_needs_a_verdict_and_enough_sites);
+    tcase_add_test(all, an_error_is_repeated_in_the_verdict);
     tcase_add_loop_test(all, a_zero_entry_does_not_defeat_the_tolerance, 0, 2);
     tcase_add_test(all, wrong_problems_are_refused);
     tcase_add_loop_test(all, the_reports_name_the_default_method, 0, sizeof defaults / sizeof *defaults);

@@ -136,7 +136,7 @@ START_TEST(honest_means_rarely_raise_an_alarm)
 
         p2p_random_normal(&random, sites, means);
         ck_ok(p2p_solve_in_process(&problem, sites, &x, &verdict));
-        alarms += verdict.proof != P2P_PROOF_GIVEN || verdict.covered[0] != (1 << sites) - 1 || verdict.omitted != 0;
+        alarms += verdict.outcome != P2P_APPROXIMATE || verdict.excluded > 0;
     }
     ck_assert_uint_le(alarms, 2);
 }

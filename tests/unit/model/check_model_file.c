@@ -76,13 +76,13 @@ START_TEST(the_file_records_the_run)
                                     .missing = &absence.rank,
                                     .missing_count = 1,
                                     .tolerance = 1e-9,
-                                    .reached = P2P_TOLERANCE_MISSED };
+                                    .outcome = P2P_NOT_CONVERGED };
     p2p_model *made, *read;
 
     open_problem("ridge");
     ck_ok(p2p_model_of_run(&made, problem, x, &training));
     read = written_and_read(made);
-    ck_assert_int_eq(p2p_model_describe(read)->reached, P2P_TOLERANCE_MISSED);
+    ck_assert_int_eq(p2p_model_describe(read)->outcome, P2P_NOT_CONVERGED);
     ck_assert_uint_eq(p2p_model_describe(read)->failed_sites, 1);
     ck_assert_str_eq(p2p_model_describe(read)->feature_names[12], "x13");
     p2p_model_destroy(&made);

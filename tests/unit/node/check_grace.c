@@ -24,9 +24,9 @@ static outcome out;
 static p2p_swarm *swarm;
 static p2pi_sim_run *run;
 static size_t nodes;
-static p2p_verdict verdicts[SWARM_NODES_MAX]; /* from the latest report of each node */
-static double centres[SWARM_NODES_MAX];       /* the data of a node */
-static p2p_report_fn *fill_outcome;           /* the callback of swarms.c, which on_report() extends */
+static p2p_verdict_record verdicts[SWARM_NODES_MAX]; /* from the latest report of each node */
+static double centres[SWARM_NODES_MAX];              /* the data of a node */
+static p2p_report_fn *fill_outcome;                  /* the callback of swarms.c, which on_report() extends */
 
 /* f_i(x) = sum_k a_ik / 2 (x_k - c_i)^2 has the condition number 20. */
 static double
@@ -86,7 +86,7 @@ static void
 on_report(void *user, const p2p_report *report)
 {
     fill_outcome(user, report);
-    verdicts[report->rank] = *report->verdict;
+    verdicts[report->rank] = p2p_report_record(report);
     if (report->end != P2P_END_TOLERANCE)
         return;
     ck_assert_int_eq(report->verdict->outcome, report->missing_count > 0 ? P2P_PARTIAL : P2P_CONVERGED);
@@ -218,7 +218,7 @@ START_TEST(a_node_that_stays_away_costs_the_grace)
     ck_assert_uint_eq(p2pi_sim_run_machine(run, 5)->node.graph.reached, nodes - 1);
     run_for(INFINITY);
     ck_assert_int_eq(verdicts[5].outcome, P2P_PARTIAL);
-    ck_assert_ptr_nonnull(strstr(p2p_verdict_text(&verdicts[5]).s, "includes 5 of 6 sites, and lacks node 2"));
+    ck_assert_ptr_nonnull(strstr(p2p_verdict_describe(&verdicts[5]).s, "includes 5 of 6 sites, and lacks node 2"));
 }
 END_TEST
 
@@ -237,7 +237,7 @@ START_TEST(restarts_do_not_keep_the_dual_vectors_of_a_lost_site)
         run_for(20);
     }
     ck_assert_int_eq(out.end[0], P2P_END_TOLERANCE);
-    ck_assert_uint_eq(verdicts[0].missing_count, 1);
+    ck_assert_uint_eq(verdicts[0].missing, 1);
 }
 END_TEST
 
@@ -256,7 +256,7 @@ START_TEST(restarts_do_not_renew_the_grace_of_a_lost_site)
     }
     ck_assert_double_lt(now(), 3000);
     ck_assert_int_eq(out.end[0], P2P_END_TOLERANCE);
-    ck_assert_uint_eq(verdicts[0].missing_count, 1);
+    ck_assert_uint_eq(verdicts[0].missing, 1);
 }
 END_TEST
 
@@ -332,7 +332,7 @@ START_TEST(a_minority_does_not_end_the_other_nodes)
 
     run_divided_at(border);
     for (size_t rank = 0; rank < nodes; rank++)
-        ck_assert_uint_eq(verdicts[rank].missing_count, rank < border ? nodes - border : border);
+        ck_assert_uint_eq(verdicts[rank].missing, rank < border ? nodes - border : border);
 }
 END_TEST
 
@@ -341,7 +341,7 @@ START_TEST(the_model_of_a_majority_reaches_all_sites_that_it_lacks)
 {
     run_divided_at(2);
     for (size_t rank = 0; rank < nodes; rank++) {
-        ck_assert_uint_eq(verdicts[rank].missing_count, 2);
+        ck_assert_uint_eq(verdicts[rank].missing, 2);
         ck_assert_mem_eq(out.x[rank], out.x[0], sizeof out.x[0]);
     }
 }
@@ -523,9 +523,8 @@ static void
 expect_missing(size_t rank, uint32_t count)
 {
     ck_assert_int_eq(out.end[rank], P2P_END_ROUNDS);
-    ck_with_log(&out, verdicts[rank].missing_count == count, "node %zu lacks %u sites", rank,
-                verdicts[rank].missing_count);
-    ck_assert(count == 0 || verdicts[rank].missing[0] == 2);
+    ck_with_log(&out, verdicts[rank].missing == count, "node %zu lacks %u sites", rank, verdicts[rank].missing);
+    ck_assert(count == 0 || verdicts[rank].first_missing[0] == 2);
 }
 
 /*
@@ -650,7 +649,7 @@ START_TEST(all_nodes_name_a_neglected_straggler)
     run_for(INFINITY);
     for (size_t rank = 0; rank < nodes; rank++) {
         ck_assert_int_eq(verdicts[rank].outcome, P2P_PARTIAL);
-        ck_assert(verdicts[rank].missing_count == 1 && verdicts[rank].missing[0] == 2);
+        ck_assert(verdicts[rank].missing == 1 && verdicts[rank].first_missing[0] == 2);
     }
 }
 END_TEST
@@ -675,7 +674,7 @@ START_TEST(a_stop_names_the_nodes_that_it_has_not_reached)
     run_for(INFINITY);
     ck_log(&out, "the request to stop may not have reached node 2");
     for (size_t rank = 0; rank < nodes; rank++)
-        ck_assert_int_eq(verdicts[rank].missing_count, rank != 2);
+        ck_assert_int_eq(verdicts[rank].missing, rank != 2);
 }
 END_TEST
 

@@ -166,7 +166,7 @@ note_end(void *user, const p2p_report *report)
     for (size_t k = 0; k < report->x.dim; k++)
         is_solved &= fabs(error_at(report->x, k)) < 1e-6;
     trial.converged += is_solved;
-    trial.restarted += report->verdict->has_newton_restart;
+    trial.restarted += report->diagnostics->newton_restart;
     trial.rounds = report->round;
 }
 

@@ -107,10 +107,10 @@ ends_at(const double *expected)
 
     for (size_t rank = 0; rank < NODES; rank++)
         for (size_t k = 0; k < SWARM_DIM && p2pi_sim_run_machine(run, rank) != NULL; k++) {
-            const p2p_verdict verdict = p2pi_machine_verdict(p2pi_sim_run_machine(run, rank));
+            const p2p_verdict_record verdict = p2pi_machine_verdict(p2pi_sim_run_machine(run, rank));
 
-            ck_assert_uint_le(verdict.missing_count, task.killed);
-            ck_assert_int_eq(verdict.outcome, verdict.missing_count > 0 ? P2P_PARTIAL : P2P_APPROXIMATE);
+            ck_assert_uint_le(verdict.missing, task.killed);
+            ck_assert_int_eq(verdict.outcome, verdict.missing > 0 ? P2P_PARTIAL : P2P_UNCHECKED);
             ck_assert_uint_eq(out.round[rank], ROUNDS);
             ck_with_log(&out, out.x[rank][k] == model[k], "node %zu has another model", rank);
             ck_assert_double_eq_tol(model[k] / task.unit, expected != NULL ? expected[k] : mean_centre(k), 0.1);

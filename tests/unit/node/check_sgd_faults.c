@@ -29,7 +29,7 @@ static struct {
     uint32_t round, resumed, model; /* model: a digest */
     size_t checked;
     double objective;
-    p2p_verdict verdict;
+    p2p_verdict_record verdict;
 } ends[NODES];
 
 static void
@@ -44,7 +44,7 @@ on_report(void *user, const p2p_report *r)
     ends[r->rank].model = p2pi_check_digest(r->x);
     ends[r->rank].checked = r->included;
     ends[r->rank].objective = p2p_report_has_scores(r) ? r->objective : NAN;
-    ends[r->rank].verdict = *r->verdict;
+    ends[r->rank].verdict = p2p_report_record(r);
 }
 
 static void
@@ -135,9 +135,9 @@ finish(size_t sites)
         ck_assert_uint_eq(ends[rank].model, ends[0].model);
         ck_assert_double_eq(ends[rank].objective, ends[0].objective);
         ck_assert_uint_eq(ends[rank].checked, sites);
-        ck_assert_int_eq(ends[rank].verdict.outcome, sites < NODES ? P2P_PARTIAL : P2P_APPROXIMATE);
-        ck_assert_uint_eq(ends[rank].verdict.missing_count, NODES - sites);
-        ck_assert(sites == NODES || ends[rank].verdict.missing[0] == LAST);
+        ck_assert_int_eq(ends[rank].verdict.outcome, sites < NODES ? P2P_PARTIAL : P2P_UNCHECKED);
+        ck_assert_uint_eq(ends[rank].verdict.missing, NODES - sites);
+        ck_assert(sites == NODES || ends[rank].verdict.first_missing[0] == LAST);
     }
     return ends[0].objective;
 }
@@ -456,7 +456,7 @@ START_TEST(a_node_without_the_mean_has_a_partial_result)
     while (ends[0].end == P2P_END_NONE)
         ck_assert(p2pi_sim_run_step(run));
     ck_assert_int_eq(ends[0].verdict.outcome, P2P_PARTIAL);
-    ck_assert_uint_eq(ends[0].verdict.missing_count, NODES - 1);
+    ck_assert_uint_eq(ends[0].verdict.missing, NODES - 1);
 }
 END_TEST
 

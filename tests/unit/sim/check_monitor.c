@@ -189,9 +189,11 @@ end_without(size_t rank, uint32_t round, double a, p2p_end end, unsigned lacking
     p2p_report r = {
         .size = sizeof r, .rank = rank, .round = round, .x = { x, DIM, P2P_F64 }, .end = end, .absences = absences
     };
+    p2p_reported_verdict verdict;
 
-    r.verdict = &(p2p_verdict){ .size = sizeof(p2p_verdict),
-                                .outcome = end == P2P_END_TOLERANCE ? P2P_CONVERGED : P2P_NOT_CONVERGED };
+    p2p_report_set_verdict(
+        &r, &verdict,
+        (p2p_verdict_record){ .end = end, .outcome = end == P2P_END_TOLERANCE ? P2P_CONVERGED : P2P_NOT_CONVERGED });
     for (uint32_t other = 0; other < NODES; other++)
         if (lacking >> other & 1)
             absences[r.absence_count++] =

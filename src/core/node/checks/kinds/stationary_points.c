@@ -59,7 +59,7 @@ request_probe(const p2pi_checker *self, p2pi_judgement *j)
 static bool
 needs_test(const p2pi_checker *self, const p2pi_assessment *a)
 {
-    if (self->stationarity.test == NULL || a->found.measure != P2P_MEASURE_GRADIENT)
+    if (self->stationarity.test == NULL || a->found.measure != P2P_MEASURE_GRADIENT_NORM)
         return false;
     return p2pi_meets_goal(a) ? a->estimate.kind == P2PI_IS_STATIONARY : self->s->descent.evidence != P2PI_NO_RAY;
 }

@@ -129,10 +129,10 @@ p2pi_scores_have_risen(const p2pi_scores *self)
                                p2pi_scores_mean(self, P2PI_SCORE_CONSTANT_VALUE));
 }
 
-p2p_likeness
+p2p_baseline
 p2pi_scores_no_better(const p2pi_scores *self, const p2p_problem *problem)
 {
     if (is_like_constant(self, problem))
-        return P2P_LIKE_CONSTANT;
-    return p2pi_scores_have_risen(self) ? P2P_LIKE_START : P2P_LIKE_NONE;
+        return P2P_BASELINE_CONSTANT;
+    return p2pi_scores_have_risen(self) ? P2P_BASELINE_INITIAL_POINT : P2P_BASELINE_NONE;
 }

@@ -4,7 +4,7 @@
 
 #include "core/problem/problems.h"
 
-#include <p2popt/verdict.h>
+#include <p2popt/internal/verdict_record.h>
 
 /** A weighted mean. */
 typedef struct {
@@ -49,6 +49,6 @@ double p2pi_scores_mean(const p2pi_scores *self, int score);
 /** Returns true if the model is clearly worse than the initial point (p2pi_loss_has_risen). */
 bool p2pi_scores_have_risen(const p2pi_scores *self);
 /** Returns the best constant prediction if the model fails to beat it, or the initial point if the loss has risen. */
-p2p_likeness p2pi_scores_no_better(const p2pi_scores *self, const p2p_problem *problem);
+p2p_baseline p2pi_scores_no_better(const p2pi_scores *self, const p2p_problem *problem);
 
 #endif

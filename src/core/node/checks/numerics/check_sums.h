@@ -16,7 +16,7 @@
 #include "core/problem/bound.h"
 #include "core/problem/residual.h"
 
-#include <p2popt/verdict.h>
+#include <p2popt/internal/verdict_record.h>
 #include <stdbool.h>
 
 /*

@@ -177,7 +177,7 @@ void
 p2pi_best_describe(const p2pi_checker *self, p2pi_verdict *v)
 {
     const p2pi_best_origin *best = &self->best;
-    const bool is_withdrawn = v->is_mu_refuted && best->found.measure == P2P_MEASURE_BOUND;
+    const bool is_withdrawn = v->is_mu_refuted && best->found.measure == P2P_MEASURE_SUBOPTIMALITY_BOUND;
 
     if (!best->is_result)
         return;

@@ -61,7 +61,7 @@ accept_if_below(const p2pi_checker *self, double measure, double goal, p2pi_asse
     if (!(measure <= goal))
         return;
     a->found = (p2pi_findings){
-        .measure_value = measure, .goal = goal, .duality_gap = NAN, .measure = P2P_MEASURE_GRADIENT
+        .measure_value = measure, .goal = goal, .duality_gap = NAN, .measure = P2P_MEASURE_GRADIENT_NORM
     };
     a->measure_value = measure;
     a->goal = goal;
@@ -99,7 +99,7 @@ prefer_bound(const p2pi_checker *self, const p2pi_findings *bound, p2pi_assessme
 
     if (p2pi_problem_is_built_in(self->problem) || !p2pi_has_auto_tolerance(self->node) || !p2pi_meets_goal(a))
         return;
-    if (bound->measure != P2P_MEASURE_BOUND || a->found.measure != P2P_MEASURE_NEWTON ||
+    if (bound->measure != P2P_MEASURE_SUBOPTIMALITY_BOUND || a->found.measure != P2P_MEASURE_ERROR_IN_X ||
         !(bound->measure_value <= limit))
         return;
     a->found = *bound;
@@ -117,7 +117,8 @@ p2pi_assess_gradient(p2pi_checker *self, p2pi_assessment *a)
 
     if (self->s->measures && !p2pi_meets_goal(a))
         P2P_TRY(p2pi_assess_newton(self, a));
-    if (p2pi_meets_goal(a) && a->found.measure != P2P_MEASURE_BOUND && a->found.measure != P2P_MEASURE_SUBOPTIMALITY)
+    if (p2pi_meets_goal(a) && a->found.measure != P2P_MEASURE_SUBOPTIMALITY_BOUND &&
+        a->found.measure != P2P_MEASURE_SUBOPTIMALITY_ESTIMATE)
         discount_offset(self, a);
     prefer_bound(self, &first, a);
     if (self->problem->labels.loss == P2PI_CROSS_ENTROPY && !self->problem->has_penalty)

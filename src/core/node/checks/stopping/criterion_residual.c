@@ -46,7 +46,7 @@ static void
 doubt_residual(p2pi_checker *self, p2pi_assessment *a)
 {
     if (!p2pi_check_sums_prefer_curvature(&self->sums)) {
-        a->found.measure = P2P_MEASURE_GRADIENT;
+        a->found.measure = P2P_MEASURE_GRADIENT_NORM;
         return;
     }
     a->measure_value = NAN;

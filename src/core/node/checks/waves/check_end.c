@@ -101,7 +101,8 @@ p2pi_check_note_result(p2pi_checker *self, const p2pi_check_result *result)
         s->attempts.has_lbfgs_restart = true;
     if (result->flags & P2PI_REFUTES_MU)
         s->is_mu_refuted = true;
-    if (s->is_mu_refuted && s->found.measure == P2P_MEASURE_BOUND) { /* withdraw the bound of an earlier check */
+    if (s->is_mu_refuted &&
+        s->found.measure == P2P_MEASURE_SUBOPTIMALITY_BOUND) { /* withdraw the bound of an earlier check */
         s->found = (p2pi_findings){ 0 };
         s->bound = NAN;
     }
@@ -375,22 +376,23 @@ p2pi_checker_had_standby(const p2pi_checker *self)
  * preconditioner, and then cannot list the growing entries.
  */
 void
-p2pi_checker_describe(const p2pi_checker *self, p2p_verdict *out)
+p2pi_checker_describe(const p2pi_checker *self, p2p_verdict_record *out)
 {
-    const uint32_t most = sizeof out->growing / sizeof *out->growing;
+    const uint32_t most = sizeof out->suspect_entries / sizeof *out->suspect_entries;
 
     if (self == NULL)
         return;
-    out->has_newton_restart = self->s->attempts.has_restart;
-    out->has_lbfgs_restart = self->s->attempts.has_lbfgs_restart;
+    out->newton_restart = self->s->attempts.has_restart;
+    out->lbfgs_restart = self->s->attempts.has_lbfgs_restart;
     if (!self->s->has_ray || out->outcome != P2P_NOT_CONVERGED)
         return;
-    out->has_ray = 1;
+    out->is_unbounded = 1;
     if (self->vi != NULL && p2pi_precond_exists(&self->precond))
-        out->growing_count = p2pi_infeasibility_ray_entries(self->problem, &self->precond, out->growing, most);
+        out->suspect_count =
+            p2pi_infeasibility_ray_entries(self->problem, &self->precond, out->suspect_entries, most);
     else if (self->vi == NULL && self->start.dim > 0)
-        out->growing_count = p2pi_descent_ray_entries(self->problem, p2p_view_of(self->point),
-                                                      p2p_view_of(self->start), out->growing, most);
+        out->suspect_count = p2pi_descent_ray_entries(self->problem, p2p_view_of(self->point),
+                                                      p2p_view_of(self->start), out->suspect_entries, most);
 }
 
 const p2pi_scores *

@@ -256,15 +256,15 @@ p2pi_continuous_has_one_member(const p2pi_machine *self)
  * least half of the members were missing from the check, so its model is not published.
  */
 static void
-log_if_changed(p2pi_machine *self, const p2p_verdict *verdict, bool is_outvoted)
+log_if_changed(p2pi_machine *self, const p2p_verdict_record *verdict, bool is_outvoted)
 {
-    p2p_verdict *last = &self->continuous.verdict;
+    p2p_verdict_record *last = &self->continuous.verdict;
 
-    if (verdict->outcome == last->outcome && verdict->missing_count == last->missing_count &&
+    if (verdict->outcome == last->outcome && verdict->missing == last->missing &&
         memcmp(verdict->members, last->members, sizeof last->members) == 0)
         return;
     *last = *verdict;
-    p2pi_node_log(&self->node, P2P_LOG_NOTICE, "%s", p2p_verdict_text(verdict).s);
+    p2pi_node_log(&self->node, P2P_LOG_NOTICE, "%s", p2p_verdict_describe(verdict).s);
     if (is_outvoted && verdict->outcome != P2P_NOT_CONVERGED)
         p2pi_node_log(&self->node, P2P_LOG_WARNING,
                       "keeping the latest converged model: a new one requires more than half of the members, or "
@@ -276,9 +276,9 @@ log_if_changed(p2pi_machine *self, const p2p_verdict *verdict, bool is_outvoted)
  * sites. Returns true if so.
  */
 bool
-p2pi_continuous_publish(p2pi_machine *self, p2p_view x, const p2p_verdict *verdict)
+p2pi_continuous_publish(p2pi_machine *self, p2p_view x, const p2p_verdict_record *verdict)
 {
-    const bool is_outvoted = 2 * verdict->missing_count >= verdict->sites && !self->continuous.allows_minority;
+    const bool is_outvoted = 2 * verdict->missing >= verdict->nodes && !self->continuous.allows_minority;
 
     log_if_changed(self, verdict, is_outvoted);
     if (verdict->outcome != P2P_NOT_CONVERGED)

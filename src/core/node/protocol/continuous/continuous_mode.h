@@ -42,7 +42,7 @@ p2p_view p2pi_continuous_model(const p2pi_machine *self);
 bool p2pi_continuous_has_one_member(const p2pi_machine *self);
 
 /** Accept and save the checked point x if it has converged and covers enough members. Returns true if so. */
-bool p2pi_continuous_publish(p2pi_machine *self, p2p_view x, const p2p_verdict *verdict);
+bool p2pi_continuous_publish(p2pi_machine *self, p2p_view x, const p2p_verdict_record *verdict);
 /**
  * Call after every hop. Returns true, at the root of the tree only, if progress has stalled and needs a new session.
  */

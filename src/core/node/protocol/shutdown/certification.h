@@ -30,6 +30,6 @@ double *p2pi_certification_wanted_value(p2pi_machine *self);
 /** Returns true if the exchange has finished and its error bound covers this site. */
 bool p2pi_certification_covers(const p2pi_machine *self, size_t rank);
 /** Fill in the certificate's part of the verdict. Returns false if it does not determine the outcome. */
-bool p2pi_certification_describe(const p2pi_machine *self, p2p_verdict *verdict);
+bool p2pi_certification_describe(const p2pi_machine *self, p2p_verdict_record *verdict);
 
 #endif

@@ -23,6 +23,6 @@ p2pi_verdict p2pi_verdict_of(const p2pi_machine *self);
  * Convert the result of p2pi_checker_interim, while the run continues. `missing` receives the excluded ranks, and
  * needs space for all nodes.
  */
-p2p_verdict p2pi_verdict_of_check(const p2pi_machine *self, const p2pi_verdict *checked, uint32_t *missing);
+p2p_verdict_record p2pi_verdict_of_check(const p2pi_machine *self, const p2pi_verdict *checked, uint32_t *missing);
 
 #endif
