@@ -76,7 +76,9 @@ def summarise(name, lines):
     unhelped = [line for line in harmful if line["error"] > KEPT * line["unprotected"]]
 
     def named(line):
-        return {*line["verdict"].get("excluded", []), line["verdict"].get("influential_site")} - {None}
+        diagnostics = line["verdict"]["diagnostics"]
+        left_out = {rank for rank, state in enumerate(diagnostics["participation"]) if state != "included"}
+        return {*left_out, diagnostics["influential_node"]} - {None}
 
     def mean_error(some):
         return f"{np.mean([line['error'] for line in some]):.4f}" if some else "-"

@@ -1,4 +1,4 @@
-"""worst_attack.py --real: the figure of --max-byzantine against the true error, on real tables that a real column splits.
+"""worst_attack.py --real: the optimality of --max-byzantine against the true error, on real tables that a real column splits.
 
 A run has no fault, a fault in the rows of sites that nobody names, or attackers that also forge their posts.
 The true error is that on the honest sites among the covered ones. It needs scipy, scikit-learn and statsmodels.
@@ -178,12 +178,13 @@ class Split:
         return self.x @ w.reshape(len(b), -1).T + b, self.l2 * w @ w / 2 + self.l1 * abs(w).sum()
 
     def truth(self, folder, verdict):
-        """Return the number that the figure must not undercut."""
-        covered = np.isin(self.site, verdict["covered"])
+        """Return the number that the optimality measure must not undercut."""
+        covered = np.isin(verdict["diagnostics"]["participation"], ["included", "omitted"])[self.site]
         rows = covered & ~np.isin(self.site, self.bad)
         scores, penalty = self.scores(folder)
         loss = self.weights[rows] @ self.row_losses(scores[rows], self.y[rows])[0] / rows.sum() + penalty
-        if verdict["measure"] == "loss-ratio":  # label-flip changes the constant, so this is that of the honest rows
+        # label-flip changes the constant, so this is that of the honest rows
+        if verdict["measure"] == "loss-ratio-bound":
             return loss / self.least_loss(self.x[rows, :0], rows)
         least, constant = self.least_loss(self.x[rows], rows), self.least_loss(self.x[rows, :0], rows)
         return (loss - least) / (constant - least) if constant > least else np.inf
@@ -197,13 +198,13 @@ def real_problems(run, folder, count, first=0):
         verdict, tally = result.get("verdict", {}), counts[split.trouble]
         line = f"{seed} {split.name}, {split.attack or split.fault or 'honest'} at {split.bad}: status {status}"
         tally[f"status {status}"] += 1
-        if verdict.get("figure") is not None:
-            figure, truth = verdict["figure"], split.truth(folder, verdict)
-            is_small = figure < truth - 1e-9
+        if verdict.get("optimality") is not None:
+            optimality, truth = verdict["optimality"], split.truth(folder, verdict)
+            is_small = optimality < truth - 1e-9
             tally[verdict["measure"]] += 1
             tally[f"{verdict['measure']} too small"] += is_small
             tally["status 0 above the limit"] += status == 0 and truth > verdict["tolerance"]
-            line += f", {verdict['measure']} {figure:.3g}, truth {truth:.3g}{' TOO SMALL' * bool(is_small)}"
+            line += f", {verdict['measure']} {optimality:.3g}, truth {truth:.3g}{' TOO SMALL' * bool(is_small)}"
         print(
             f"{line}, {verdict.get('proof') or result.get('error')}, covered {verdict.get('covered')}",
             file=sys.stderr,

@@ -484,11 +484,11 @@ def steep_site(sites, steepness, offset):
         max_byzantine=1,
     )
     error = ((result.x - best) ** 2).sum() / spread
-    if result.success and result.verdict.figure < error * (1 - 1e-6):  # allow for rounding
+    if result.success and result.verdict.optimality < error * (1 - 1e-6):  # allow for rounding
         sys.exit(
-            f"worst_attack.py: {sites} sites report the error {result.verdict.figure:.3g} instead of {error:.3g}"
+            f"worst_attack.py: {sites} sites report the error {result.verdict.optimality:.3g} instead of {error:.3g}"
         )
-    return error if result.success else 0, result.verdict.figure, distances.max() / spread / (sites - 2) ** 2
+    return error if result.success else 0, result.verdict.optimality, distances.max() / spread / (sites - 2) ** 2
 
 
 def steep_sites(counts, shares):

@@ -10,7 +10,7 @@ from .errors import Diverged, check, kept
 from .node import Node, _bounds, _layer_table, end_name, log_line
 from .simulation import Simulation
 from .swarm import Swarm
-from .verdict import Verdict, verdict_of
+from .verdict import Verdict, VerdictBuffers
 
 
 class Ending(NamedTuple):
@@ -66,9 +66,7 @@ class InProcessCall:
         self._objectives, self._observer, self._x = objectives, observer, x0.copy()
         self._cancel, self._error = ffi.new("int *"), None
         self.rank = 0
-        self.ends: dict[
-            int, tuple[str, list[int]]
-        ] = {}  # the reason and the missing ranks of each node with a result
+        self.ends: dict[int, str] = {}  # why each node with a result has ended
 
     def run(
         self,
@@ -80,7 +78,7 @@ class InProcessCall:
         **bounds: Any,
     ) -> Ending:
         """Return the ending that stands for the whole swarm, and store the rank of its node."""
-        x, rows, verdict = self._x, _layer_table(layers or {}, {}), sized("p2p_verdict")
+        x, rows, filled = self._x, _layer_table(layers or {}, {}), VerdictBuffers(len(self._objectives))
         links, on_end = sized("p2p_sim_links", **simulation._links), self._wrap("p2p_report_fn", self._on_end)
         details = ffi.new("p2p_solve_details *", dict(defaults=simulation.swarm.handle, links=links, on_end=on_end))
         borrowed = {name: _bounds(name, values, x) for name, values in bounds.items()}
@@ -95,16 +93,15 @@ class InProcessCall:
             borrowed["on_progress"] = self._wrap("p2p_progress_fn", self._on_progress, True)
         config = sized("p2p_solve_config", dim=x.size, kind=game, layer_count=len(rows), **borrowed)
         config.cancel, config.details, config.strong_convexity = self._cancel, details, convexity
-        status = lib.p2p_solve_in_process(config, len(self._objectives), pointer("double", x), verdict)
+        config.diagnostics = filled.diagnostics
+        status = lib.p2p_solve_in_process(config, len(self._objectives), pointer("double", x), filled.verdict)
         if self._error is not None:
             raise self._error
         # A callback that is blamed without having raised an exception has returned numbers that are not finite.
         check(lib.P2P_EDIVERGED if status == lib.P2P_EUSER else status)
-        self._observer.show(verdict.rounds, x.copy())
+        self._observer.show(filled.verdict.rounds, x.copy())
         self.rank = details.rank
-        reason, missing = self.ends[self.rank]
-        tolerated = lib.p2p_swarm_tolerated(simulation.swarm.handle)
-        return Ending(x, verdict_of(verdict, missing, tolerated), reason)
+        return Ending(x, filled.copy(), self.ends[self.rank])
 
     def _wrap(self, signature: str, function: Callable[..., Any], failure: int | None = None) -> Any:
         return ffi.callback(signature, function, error=failure, onerror=self._fail)
@@ -136,6 +133,6 @@ class InProcessCall:
 
     def _on_end(self, _user: Any, report: Any) -> None:
         if report.end != lib.P2P_END_FAILED:
-            self.ends[report.rank] = end_name(report.end), [report.missing[k] for k in range(report.missing_count)]
+            self.ends[report.rank] = end_name(report.end)
         elif (error := kept()) and not isinstance(error, Diverged):
             raise error  # from a custom method, compressor or aggregator; a robust swarm would continue

@@ -9,7 +9,7 @@ from ._waiting import stoppable
 from .errors import Diverged, check, kept, new
 from .node import end_name, log_callback
 from .swarm import Swarm
-from .verdict import verdict_of
+from .verdict import VerdictBuffers
 
 
 class SwarmRun:
@@ -70,8 +70,11 @@ class SwarmRun:
         lib.p2p_monitor_result(self._monitor, pointer("double", self.x), end)
         verdict = ffi.addressof(lib.p2p_monitor_last(self._monitor), "verdict")
         self.end = end_name(end[0])
-        self.verdict = verdict_of(verdict, missing, lib.p2p_swarm_tolerated(self._swarm.handle))
-        self.raw_verdict = ffi.new("p2p_verdict *", verdict[0])
+        filled = VerdictBuffers(len(self._swarm))
+        ranks = self.missing if len(missing) == verdict.missing else ffi.NULL
+        lib.p2p_verdict_publish(verdict, ranks, filled.verdict, filled.diagnostics)
+        self.verdict = filled.copy()
+        self.raw_verdict = ffi.new("p2p_verdict_record *", verdict[0])
         shares = ffi.new("p2p_site_share **")
         count = lib.p2p_monitor_shares(self._monitor, shares)
         self.shares = ffi.new("p2p_site_share[]", [shares[0][i] for i in range(count)])

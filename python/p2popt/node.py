@@ -23,7 +23,7 @@ from ._member import delayed_interrupt, is_in_callback, node_callback
 from ._waiting import interruptible
 from .errors import InvalidArgument, RunEnded, check
 from .swarm import Swarm
-from .verdict import Verdict, verdict_of, warn_of_exclusions, warn_unless_converged
+from .verdict import Verdict, VerdictBuffers, warn_of_exclusions, warn_unless_converged
 
 _KINDS = "minimisation", "variational inequality"  # in the order of the C library
 
@@ -395,10 +395,10 @@ class Node:
         """The termination status. Once `next` has returned False, it is final and remains available after `close`."""
         if self._verdict is not None:
             return self._verdict
-        missing = (rank for rank in range(len(self.swarm)) if lib.p2p_node_lacks(self._node, rank))
-        verdict = sized("p2p_verdict")
-        check(lib.p2p_node_verdict(self._node, verdict))
-        summary = verdict_of(verdict, missing, lib.p2p_swarm_tolerated(self.swarm.handle))
+        filled = VerdictBuffers(len(self.swarm))
+        check(lib.p2p_node_verdict(self._node, filled.verdict))
+        check(lib.p2p_node_diagnostics(self._node, filled.diagnostics))
+        summary = filled.copy()
         return summary if self._event.end else dataclasses.replace(summary, success=False)
 
     @property

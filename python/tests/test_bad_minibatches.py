@@ -39,7 +39,7 @@ def stop(_x):
 
 
 def counts(result):
-    return result.verdict.skipped_gradients, result.verdict.clipped_gradients
+    return result.verdict.diagnostics.skipped_gradients, result.verdict.diagnostics.clipped_gradients
 
 
 @pytest.mark.parametrize("kind", KINDS)
@@ -78,7 +78,7 @@ def test_a_bad_minibatch_does_not_blind_the_final_check(factor, expected):
         return clean(x) * (factor if visits[x.tobytes()] == 5 else 1)
 
     result = train([gradient, site(1)], callback=stop, tolerance=0)
-    assert result.verdict.is_steep and counts(result) == expected
+    assert result.verdict.diagnostics.trend == "loss-falling" and counts(result) == expected
 
 
 @pytest.mark.parametrize("settings", [dict(batch=16), {}])
@@ -91,7 +91,7 @@ def test_an_application_driven_loop_may_submit_bad_minibatches(settings):
         with p2popt.Node(swarm, x, g) as node:
             while node.next():
                 g[:] = gradient(x)
-        return node.verdict.success and excess(x) < 0.05, node.verdict.clipped_gradients
+        return node.verdict.success and excess(x) < 0.05, node.verdict.diagnostics.clipped_gradients
 
     assert p2popt.simulate(3, rounds=150, **settings).run(work) == [(True, 1), (True, 0), (True, 0)]
 
@@ -123,7 +123,7 @@ def test_a_full_gradient_is_never_skipped():
 def test_a_gradient_that_grows_for_good_soon_passes():
     """The limit doubles with each clipped gradient, and 2^20 exceeds the factor."""
     result = train([site(rank, lambda call: 1e6 if call > 200 else 1) for rank in range(4)], rounds=300)
-    assert result.success and excess(result.x) < 0.05 and 0 < result.verdict.clipped_gradients <= 4 * 20
+    assert result.success and excess(result.x) < 0.05 and 0 < result.verdict.diagnostics.clipped_gradients <= 4 * 20
 
 
 def test_frequent_spikes_do_not_raise_the_threshold():
@@ -150,4 +150,4 @@ def test_a_rare_class_is_not_clipped():
     """One row in 1000 is positive, so its minibatches have about 60 times the usual gradient."""
     rows, labels = np.tile(X[:, :2], (10, 1)), np.arange(20000) % 1000 == 0
     fit = p2popt.fit(rows * 0.01, labels, "logistic:lambda=0.01", 4, batch=16, rounds=500)
-    assert fit.verdict.clipped_gradients == 0 and fit.x[-1] == pytest.approx(np.log(1e-3), abs=0.5)
+    assert fit.verdict.diagnostics.clipped_gradients == 0 and fit.x[-1] == pytest.approx(np.log(1e-3), abs=0.5)

@@ -53,8 +53,8 @@ def test_the_bound_holds_with_unix_seconds_and_a_constant_column(tolerance):
     X[:, 0] = 1.7e9 + 1e4 * X[:, 0]
     X[:, 60] = 2024.1
     fit = p2popt.fit(X, y, "ridge:lambda=1e-3", 4, rounds=500, tolerance=tolerance)
-    assert fit.verdict.outcome == "converged" and fit.verdict.measure == "bound"
-    assert fit.objective - ridge_optimum(X, y, 1e-3)[1] <= fit.verdict.figure + 1e-12
+    assert fit.verdict.outcome == "converged" and fit.verdict.measure == "suboptimality-bound"
+    assert fit.objective - ridge_optimum(X, y, 1e-3)[1] <= fit.verdict.optimality + 1e-12
 
 
 @pytest.mark.filterwarnings("ignore::p2popt.ToleranceWarning")

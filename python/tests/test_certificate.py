@@ -1,7 +1,7 @@
 """The certified error bound of a run with max-byzantine, compared with NumPy.
 
-After the last round, each site publishes a "post", a summary of its loss near the result. The bound, verdict.figure,
-must hold for every set of sites that could be the honest ones. verdict.covered lists the sites that it includes.
+After the last round, each site publishes a "post", a summary of its loss near the result. The bound, verdict.optimality,
+must hold for every set of sites that could be the honest ones. It covers the sites that are included or omitted.
 """
 
 import itertools
@@ -65,7 +65,7 @@ def error(X, y, x, sites, is_logistic=False, l1=0, l2=0):
 
 def largest_error(X, y, result, **model):
     """Return the largest error over the possible honest sets: all covered sites, or all but one."""
-    covered = result.verdict.covered
+    covered = result.verdict.diagnostics.ranks("included", "omitted")
     return max(
         error(X, y, result.x, s, **model) for s in [covered, *itertools.combinations(covered, len(covered) - 1)]
     )
@@ -84,8 +84,8 @@ COLUMNS = {
 def test_the_bound_of_least_squares_is_the_largest_error_of_a_set(columns):
     X, y = table(False)
     result = fit(X := COLUMNS[columns](X), y, "least-squares")
-    assert result.verdict.measure == "error-bound"
-    assert 1 <= result.verdict.figure / largest_error(X, y, result) < 1.01
+    assert result.verdict.measure == "excess-loss-bound"
+    assert 1 <= result.verdict.optimality / largest_error(X, y, result) < 1.01
 
 
 @pytest.mark.parametrize(
@@ -101,9 +101,9 @@ def test_the_bound_of_least_squares_is_the_largest_error_of_a_set(columns):
 def test_the_bound_holds_if_an_attacker_hides_in_its_post(problem, model, slack):
     X, y = table("is_logistic" in model)
     result = fit(X, y, problem, byzantine="sign-flip+false-post@2")
-    honest = [site for site in result.verdict.covered if site != 2]
-    assert result.verdict.measure == "error-bound"
-    assert 1 <= result.verdict.figure / error(X, y, result.x, honest, **model) < slack
+    honest = [site for site in result.verdict.diagnostics.ranks("included", "omitted") if site != 2]
+    assert result.verdict.measure == "excess-loss-bound"
+    assert 1 <= result.verdict.optimality / error(X, y, result.x, honest, **model) < slack
 
 
 def test_a_cell_of_9999_does_not_hide_the_error_of_a_logistic_model():
@@ -112,7 +112,7 @@ def test_a_cell_of_9999_does_not_hide_the_error_of_a_logistic_model():
     X[[np.argmax(y == 0), ROWS + np.argmax(y[ROWS:] == 0)], 0] = -9999
     start = np.insert(p2popt.fit(X[:, 1:], y, "logistic").x, 0, 0)
     result = fit(X, y, "logistic", start=start, step=1e-12, rounds=1)
-    assert result.verdict.figure >= error(X, y, result.x, range(SITES), is_logistic=True) > 0.3
+    assert result.verdict.optimality >= error(X, y, result.x, range(SITES), is_logistic=True) > 0.3
     assert result.verdict.outcome == "not converged"
 
 
@@ -121,7 +121,7 @@ def test_one_cell_of_9999_gives_a_true_bound():
     X, y = table(True)
     X[np.argmax(y == 0), 0] = 9999
     result = fit(X, y, "logistic")
-    assert result.verdict.figure >= largest_error(X, y, result, is_logistic=True)
+    assert result.verdict.optimality >= largest_error(X, y, result, is_logistic=True)
 
 
 def test_outliers_do_not_spoil_the_constant_of_huber():
@@ -132,22 +132,23 @@ def test_outliers_do_not_spoil_the_constant_of_huber():
     X, y = table(False)
     y[[0, ROWS]] = 9999
     verdict = fit(X, y, "huber", start=[-0.3, 0.3, 0, 0], step=1e-12, rounds=1).verdict
-    assert verdict.figure > 1 and verdict.outcome == "not converged"
+    assert verdict.optimality > 1 and verdict.outcome == "not converged"
 
 
 @pytest.mark.parametrize("kind", ["object", "split", "silent"])
 def test_an_attacker_cannot_withhold_the_confirmation_of_a_logistic_bound(kind):
     verdict = fit(*table(True), "logistic", byzantine=f"false-post:kind={kind}@0").verdict
-    assert verdict.proof == "given" and verdict.covered[-4:] == (1, 2, 3, 4)
+    assert verdict.diagnostics.certificate == "valid"
+    assert verdict.diagnostics.ranks("included", "omitted")[-4:] == (1, 2, 3, 4)
 
 
 def test_the_tolerance_is_the_limit():
     X, y = table(False)
     usual = fit(X, y, "least-squares").verdict
-    assert (usual.outcome, usual.proof, usual.tolerance) == ("approximate", "given", 0.25)
-    assert fit(X, y, "least-squares", tolerance=2 * usual.figure).verdict.proof == "given"
+    assert (usual.outcome, usual.diagnostics.certificate, usual.tolerance) == ("approximate", "valid", 0.25)
+    assert fit(X, y, "least-squares", tolerance=2 * usual.optimality).verdict.diagnostics.certificate == "valid"
     with pytest.warns(p2popt.ToleranceWarning, match="above the tolerance of 1e-06"):
-        assert fit(X, y, "least-squares", tolerance=1e-6).verdict.proof == "above-limit"
+        assert fit(X, y, "least-squares", tolerance=1e-6).verdict.diagnostics.certificate == "above-tolerance"
 
 
 def test_a_call_warns_if_the_error_bound_omits_an_unnamed_site():
@@ -159,27 +160,34 @@ def test_a_call_warns_if_the_error_bound_omits_an_unnamed_site():
     with pytest.warns(RuntimeWarning) as caught:
         unnamed, named = fit(X, y, "least-squares").verdict, fit(X, y, "least-squares", byzantine="stop@3").verdict
     assert sum("the result excludes site 3" in str(warning.message) for warning in caught) == 1
-    assert (unnamed.outcome, unnamed.proof, unnamed.covered) == ("approximate", "given", (0, 1, 2, 4))
+    assert (unnamed.outcome, unnamed.diagnostics.certificate, unnamed.diagnostics.ranks("included", "omitted")) == (
+        "approximate",
+        "valid",
+        (0, 1, 2, 4),
+    )
     assert str(unnamed).endswith("this excludes site 3") and "attack" not in str(unnamed)
-    assert (named.outcome, named.covered) == ("approximate", unnamed.covered)
+    assert (named.outcome, named.diagnostics.ranks("included", "omitted")) == (
+        "approximate",
+        unnamed.diagnostics.ranks("included", "omitted"),
+    )
 
 
 @pytest.mark.parametrize(
     "problem, settings, measure",
     [
-        ("softmax", {}, "error-estimate"),
-        ("poisson", {"step": 0.3}, "error-estimate"),
-        ("svm", {}, "error-estimate"),
-        ("huber", {}, "error-estimate"),
-        ("mlp:hidden=4", {"batch": 16}, "loss-ratio"),
-        ("logistic", {"method": "robust-choco"}, None),
+        ("softmax", {}, "excess-loss-estimate"),
+        ("poisson", {"step": 0.3}, "excess-loss-estimate"),
+        ("svm", {}, "excess-loss-estimate"),
+        ("huber", {}, "excess-loss-estimate"),
+        ("mlp:hidden=4", {"batch": 16}, "loss-ratio-bound"),
+        ("logistic", {"method": "robust-choco"}, "none"),
     ],
 )
 def test_each_kind_of_model_says_what_it_certifies(problem, settings, measure):
     verdict = fit(*table(True), problem, **settings).verdict
-    assert (verdict.outcome, verdict.measure) == ("approximate", measure)
-    assert ("estimate" in str(verdict)) == (measure == "error-estimate")
-    assert ("cannot be certified" in str(verdict)) == (measure is None)
+    assert (verdict.outcome, verdict.measure) == ("unchecked" if measure == "none" else "approximate", measure)
+    assert ("estimate" in str(verdict)) == (measure == "excess-loss-estimate")
+    assert ("cannot be certified" in str(verdict)) == (measure == "none")
 
 
 def test_a_saved_model_records_what_its_bound_covers(tmp_path):
@@ -187,16 +195,11 @@ def test_a_saved_model_records_what_its_bound_covers(tmp_path):
     y[SITE == 3] += 100
     result = fit(X, y, "least-squares")
     result.model.save(tmp_path / "model.json")
-    assert json.loads((tmp_path / "model.json").read_text())["verdict"] == {
-        "outcome": "approximate",
-        "measure": "error-bound",
-        "figure": result.verdict.figure,
-        "tolerance": 0.25,
-        "proof": "given",
-        "covered": [0, 1, 2, 4],
-        "excluded": [3],
-        "influence": list(result.verdict.influence),
-    }
+    saved = json.loads((tmp_path / "model.json").read_text())["verdict"]
+    assert (saved["outcome"], saved["measure"], saved["excluded"]) == ("approximate", "excess-loss-bound", 1)
+    assert (saved["optimality"], saved["tolerance"]) == (result.verdict.optimality, 0.25)
+    assert saved["diagnostics"]["participation"] == ["included"] * 3 + ["excluded", "included"]
+    assert saved["diagnostics"]["influence"] == list(result.verdict.diagnostics.influence)
 
 
 def test_a_swarm_with_too_many_sets_tests_its_losses():
@@ -207,8 +210,8 @@ def test_a_swarm_with_too_many_sets_tests_its_losses():
     result = p2popt.fit(X, y, "least-squares", 20, max_byzantine=3, shard="contiguous", rounds=30, tolerance=0)
     losses, constant = ((u - y).reshape(20, -1) ** 2 for u in (X @ result.x[:-1] + result.x[-1], y.mean()))
     sets = (list(s) for s in itertools.combinations(range(20), 17))
-    assert (result.verdict.measure, result.verdict.proof) == ("loss-ratio", "given")
-    assert result.verdict.figure == pytest.approx(max(losses[s].sum() / constant[s].sum() for s in sets))
+    assert (result.verdict.measure, result.verdict.diagnostics.certificate) == ("loss-ratio-bound", "valid")
+    assert result.verdict.optimality == pytest.approx(max(losses[s].sum() / constant[s].sum() for s in sets))
 
 
 CENTRES = 3 + np.random.default_rng(2).normal(size=(SITES, 2))
@@ -226,22 +229,24 @@ def test_a_user_problem_compares_its_estimate_with_the_spread(has_values):
     sets = [CENTRES, *(np.delete(CENTRES, site, 0) for site in range(SITES))]
     expected = max(np.sum((result.x - s.mean(0)) ** 2) / s.var(0).sum() for s in sets)
     assert result.success and "a typical site fits alone" in result.message
-    assert result.verdict.figure == pytest.approx(expected, rel=1e-3)
+    assert result.verdict.optimality == pytest.approx(expected, rel=1e-3)
 
 
 @pytest.mark.parametrize("value", [np.inf, np.nan])
 def test_a_parabola_does_not_replace_a_loss_that_is_not_finite(value):
     fun = [lambda x, c=c: (x - c) @ (x - c) / 2 if x[0] < 2 else value for c in CENTRES]
     result = p2popt.minimize(fun, [1, 1], jac=[lambda x, c=c: x - c for c in CENTRES], max_byzantine=1)
-    assert not result.success and result.verdict.proof == "too-few-posts"
+    assert not result.success and result.verdict.diagnostics.certificate == "no-quorum"
 
 
 def test_a_user_problem_without_hessians_needs_values():
     fun, jac = [lambda x, c=c: (x - c) @ (x - c) / 2 for c in CENTRES], [lambda x, c=c: x - c for c in CENTRES]
     settings = dict(jac=jac, bounds=[(0, 2)] * 2, max_byzantine=1, second_order="no")
-    assert p2popt.minimize(fun, [0, 0], **settings).verdict.measure == "loss-ratio"
+    assert p2popt.minimize(fun, [0, 0], **settings).verdict.measure == "loss-ratio-bound"
     result = p2popt.minimize(None, [0, 0], **settings)
-    assert not result.success and "not checked" in result.message and result.verdict.proof == "no-posts"
+    assert not result.success
+    assert "not checked" in result.message
+    assert result.verdict.diagnostics.certificate == "no-statistics"
 
 
 def play(noises):
@@ -259,13 +264,15 @@ def play(noises):
 
 
 def test_a_site_with_random_gradients_has_no_post():
-    assert {verdict.proof for _, verdict in play([0.01] * SITES)} == {"too-few-posts"}
+    assert {verdict.diagnostics.certificate for _, verdict in play([0.01] * SITES)} == {"no-quorum"}
     verdicts = [verdict for _, verdict in play([0.01, 0, 0, 0, 0])]
     assert verdicts[0].outcome == "not converged"
-    assert {(v.figure, v.covered) for v in verdicts} == {(verdicts[1].figure, (1, 2, 3, 4))}
+    assert {(v.optimality, v.diagnostics.ranks("included", "omitted")) for v in verdicts} == {
+        (verdicts[1].optimality, (1, 2, 3, 4))
+    }
 
 
 def test_the_own_loop_of_a_game_gets_a_relative_distance():
     x, verdict = play([0] * SITES)[0]
     expected = max(np.linalg.norm(x - c) / np.linalg.norm(1 - c) for c in means_of_sets())
-    assert verdict.figure == pytest.approx(expected, rel=1e-3)
+    assert verdict.optimality == pytest.approx(expected, rel=1e-3)

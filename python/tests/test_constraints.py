@@ -83,7 +83,9 @@ def test_an_unbounded_program_ends_early_and_names_its_entries():
         result = p2popt.minimize(
             None, np.zeros(3), jac=costs, constraints=Linear([1, -2, 0], -np.inf, 1), rounds=5000
         )
-    assert result.nit < 4000 and "unbounded" in result.message and sorted(result.verdict.growing) == [0, 1]
+    assert result.nit < 4000
+    assert "unbounded" in result.message
+    assert sorted(result.verdict.diagnostics.suspect_entries) == [0, 1]
 
 
 @pytest.mark.parametrize(

@@ -84,7 +84,7 @@ def test_a_stalling_problem_is_solved(problem, calls_max):
     parts, start = problem(np.random.default_rng(1))
     with np.errstate(all="ignore"):
         result = p2popt.minimize(None, start, jac=[lambda x, part=part: part(x)[1] for part in parts], rounds=3000)
-    assert result.success and result.verdict.has_lbfgs_restart
+    assert result.success and result.verdict.diagnostics.lbfgs_restart
     assert result.njev < calls_max
     whole, rest = lbfgsb_values(parts, start), lbfgsb_values(parts, result.x)
     assert rest[0] - rest[-1] < 1e-8 * (whole[0] - whole[-1])
@@ -139,12 +139,12 @@ def test_the_rounds_rest_and_the_sums_are_compressed(method, caplog):
 
 def test_second_order_no_turns_the_attempts_off(caplog):
     caplog.set_level("DEBUG", "p2popt")
-    assert not minimize(second_order="no", rounds=600).verdict.has_lbfgs_restart and trips_in(caplog) == 0
+    assert not minimize(second_order="no", rounds=600).verdict.diagnostics.lbfgs_restart and trips_in(caplog) == 0
 
 
 def test_fast_rounds_need_no_attempt():
     result = p2popt.minimize(None, np.zeros(DIM), jac=[lambda x, pull=pull: x - BEST + pull for pull in PULLS])
-    assert result.success and not result.verdict.has_lbfgs_restart
+    assert result.success and not result.verdict.diagnostics.lbfgs_restart
 
 
 @pytest.mark.parametrize("penalty, lower", [(0, -1.5), (1e-4, -np.inf), (1e-4, -1.5)])
@@ -160,7 +160,7 @@ def test_an_attempt_respects_bounds_and_the_l1_penalty(penalty, lower):
     settings = {"set": f"l1:lambda={penalty}" if penalty else None, "bounds": optimize.Bounds(lower, np.inf)}
     gradients = [lambda x, pull=pull: gradient(x, pull) for pull in PULLS]
     result = p2popt.minimize(None, np.zeros(DIM), jac=gradients, rounds=6000, **settings)
-    assert result.success and result.verdict.has_lbfgs_restart
+    assert result.success and result.verdict.diagnostics.lbfgs_restart
     assert abs(result.x - best).max() < 1e-4
 
 
@@ -199,7 +199,7 @@ def fit(swarm, rank, acts_in=None, action=None, state=None, best=BEST):
 
 def assert_solved(results, best=BEST):
     for verdict, x, _ in results:
-        assert verdict.success and verdict.has_lbfgs_restart and abs(x - best).max() < 1e-4
+        assert verdict.success and verdict.diagnostics.lbfgs_restart and abs(x - best).max() < 1e-4
 
 
 @pytest.fixture(scope="module")
@@ -296,9 +296,9 @@ def test_an_unconverged_run_keeps_the_gain_of_its_legs(end):
     """A leg lowers the loss to about 5, and the points that follow raise it above 1e5."""
     results = fit_far_from_zero(**end)
     for verdict, x, loss in results:
-        assert verdict.has_lbfgs_restart and not verdict.success
+        assert verdict.diagnostics.lbfgs_restart and not verdict.success
         assert loss < 50 and np.array_equal(x, results[0][1])
-        assert not verdict.figure > 1e-3  # the residual of the later points
+        assert not verdict.optimality > 1e-3  # the residual of the later points
 
 
 def test_the_best_point_is_forgotten_if_a_node_returns_with_other_data():
@@ -325,7 +325,7 @@ def serve(best_at, last_round):
 
 def test_attempts_follow_a_change_in_continuous_mode():
     verdict, x, _ = serve(lambda round_: BEST if round_ < 1500 else -BEST, 3500)
-    assert verdict.has_lbfgs_restart and abs(x + BEST).max() < 1e-4
+    assert verdict.diagnostics.lbfgs_restart and abs(x + BEST).max() < 1e-4
 
 
 def test_drifting_data_are_left_to_the_rounds(caplog):
@@ -344,7 +344,7 @@ def test_the_objective_of_a_loop_includes_the_penalty():
             while node.next():
                 g[:] = x - 3
                 node._give_loss(g @ g / 2)
-        return node.verdict.value
+        return node.verdict.objective
 
     assert simulate().run(work) == pytest.approx([5] * NODES)
 
@@ -370,4 +370,4 @@ def test_an_attempt_does_not_hide_a_ray(seed):
 
     sites = [lambda x, sign=sign: gradient(x, sign) for sign in (1, -1)]
     result = p2popt.minimize(None, np.zeros(130), jac=sites, dtype="f32", rounds=1500)
-    assert result.verdict.has_lbfgs_restart and not result.success
+    assert result.verdict.diagnostics.lbfgs_restart and not result.success

@@ -35,7 +35,7 @@ def test_a_stopped_training_run_fails_if_its_loss_has_risen():
     callback = stop_if(lambda x: excess(x) > 1000)
     jac = [site(0), site(1)]
     result = p2popt.minimize([excess] * 2, np.zeros(12), jac=jac, method="dgd:step=3", batch=16, callback=callback)
-    assert not result.success and result.verdict.no_better
+    assert not result.success and result.verdict.reason == "no-improvement"
 
 
 @pytest.mark.parametrize("settings", [dict(callback=stop), dict(callback=stop, max_byzantine=1)])
@@ -52,7 +52,7 @@ def test_a_run_that_is_stopped_while_it_diverges_fails():
 
 def test_a_stop_does_not_hide_a_site_without_finite_gradients():
     result = train([site(0), site(1), site(2, lambda _: np.nan)], tolerance=0, callback=stop)
-    assert not result.success and list(result.verdict.missing) == [2]
+    assert not result.success and list(result.verdict.diagnostics.ranks("missing")) == [2]
 
 
 def test_a_stopped_stochastic_game_fails():

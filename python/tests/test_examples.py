@@ -31,9 +31,9 @@ def test_the_manual_page_runs(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     names = run_page("p2popt-python.7")
     assert names["best"].success and abs(names["best"].x - [1.5, 2]).max() < 1e-6
-    assert names["proved"].verdict.measure == "bound"
-    assert np.sum((names["proved"].x - [1.5, 5]) ** 2) <= names["proved"].verdict.figure <= 1e-10
-    assert names["fit"].gap <= names["fit"].verdict.figure < 1e-8
+    assert names["proved"].verdict.measure == "suboptimality-bound"
+    assert np.sum((names["proved"].x - [1.5, 5]) ** 2) <= names["proved"].verdict.optimality <= 1e-10
+    assert names["fit"].gap <= names["fit"].verdict.optimality < 1e-8
     assert 30 < names["sim"].seconds < 45 and (tmp_path / "cold.svg").exists()
 
 
@@ -45,7 +45,7 @@ def test_the_page_of_the_averager_gives_equal_models():
 def test_the_guide_to_networks_learns_on_a_ring_and_survives_its_byzantine_node():
     pytest.importorskip("torch")
     names = run_page("p2popt-neural-networks.7")
-    assert names["score"] > 0.9 and names["verdict"].outcome == "approximate"
+    assert names["score"] > 0.9 and names["verdict"].outcome == "unchecked"
     assert min(names["plain"][:7]) < 0.86 and min(names["robust"][:7]) > 0.9
 
 

@@ -214,7 +214,7 @@ def test_minibatches_that_have_learnt_nothing_give_no_success():
     """Each row occurs with both labels, so the initial point is the solution."""
     rows = np.repeat(np.random.default_rng(0).normal(size=(20, 2)), 2, axis=0)
     fit = p2popt.fit(rows, np.tile([1.0, -1], 20), "least-squares", 2, batch=1, rounds=50)
-    assert fit.verdict.no_better and fit.verdict.outcome == "not converged"
+    assert fit.verdict.reason == "no-improvement" and fit.verdict.outcome == "not converged"
 
 
 def test_traces_in_unused_strategies_do_not_delay_a_game():

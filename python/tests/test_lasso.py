@@ -33,9 +33,9 @@ def test_a_wide_lasso_converges_and_each_gap_is_a_bound(rows, features):
     least = minimum(X, y, 0.1)
     for tolerance in "auto", 1e-1, 1e-4:
         fit = p2popt.fit(X, y, "lasso:lambda=0.1", 4, rounds=1500, tolerance=tolerance)
-        assert (fit.verdict.outcome, fit.verdict.measure) == ("converged", "bound")
-        assert fit.objective - least <= fit.verdict.figure + 1e-14
-        assert fit.verdict.figure <= (1.01e-8 * least if tolerance == "auto" else tolerance)
+        assert (fit.verdict.outcome, fit.verdict.measure) == ("converged", "suboptimality-bound")
+        assert fit.objective - least <= fit.verdict.optimality + 1e-14
+        assert fit.verdict.optimality <= (1.01e-8 * least if tolerance == "auto" else tolerance)
 
 
 def test_a_lasso_converges_although_rounding_keeps_its_gap_up():

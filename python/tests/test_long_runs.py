@@ -235,7 +235,7 @@ def test_a_node_that_is_closed_in_an_unrelated_handler_leaves_for_good():
 def test_a_robust_run_waits_for_a_restart():
     with p2popt.simulate(5, latency="5ms", topology="complete", max_byzantine=1, return_timeout=60) as sim:
         results = restart_once(sim, 2, 30, 40)
-    assert [result.verdict.outcome for result in results] == ["approximate"] * 5
+    assert all(result.verdict.success and not result.verdict.missing for result in results)
 
 
 @pytest.mark.parametrize("has_checkpoint", [False, True])

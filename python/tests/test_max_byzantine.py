@@ -155,7 +155,7 @@ def test_a_huge_finite_gradient_counts_as_one_fault(nodes, topology, dtype, huge
     settings = dict(max_byzantine=1, topology=topology, dtype=dtype, rounds=150)
     with pytest.warns(RuntimeWarning):
         result = p2popt.minimize(None, np.zeros(3), jac=faulty + honest, **settings)
-    assert result.success and result.verdict.excluded == (0,)
+    assert result.success and result.verdict.diagnostics.ranks("missing", "excluded", "omitted") == (0,)
     assert result.x == pytest.approx(centres.mean(0), abs=0.1)
     with pytest.raises((p2popt.Diverged, p2popt.Timeout)):
         p2popt.minimize(None, np.zeros(3), jac=2 * faulty + honest[1:], **settings)

@@ -13,8 +13,6 @@ import pytest
 from numpy.testing import assert_allclose
 
 import p2popt
-from p2popt._library import ffi, lib
-from p2popt.verdict import verdict_of
 
 ROWS = np.array([[1.0, 2], [3, -8], [5, 0]])
 GRADIENTS = [lambda x, scale=1, row=row: [1, 30] * (x - scale * row) for row in ROWS]
@@ -121,7 +119,7 @@ def test_the_result_reports_the_work_of_the_run():
     verdict = result.verdict
     assert (verdict.rounds, verdict.gradients, verdict.bytes_sent) == (result.nit, len(calls), result.bytes_sent)
     assert result.njev == len(calls) and result.bytes_sent > result.nit and result.execution_time > 0
-    assert verdict.value == pytest.approx(LEAST)
+    assert verdict.objective == pytest.approx(LEAST)
 
 
 def test_ctrl_c_interrupts_finite_differences_at_once():
@@ -178,7 +176,7 @@ def test_the_verdict_lists_more_missing_ranks_than_the_c_struct():
     jac = [lambda x: x - 1] * 35 + [lambda x: x * np.nan] * 17
     with pytest.warns(RuntimeWarning):
         result = p2popt.minimize(None, [0], jac=jac, max_byzantine=17, method="byz-ef21:step=0.5", rounds=3)
-    assert result.verdict.missing == tuple(range(35, 52))
+    assert result.verdict.diagnostics.ranks("missing") == tuple(range(35, 52))
 
 
 def test_all_functions_may_use_a_connection_of_the_calling_thread():
@@ -197,11 +195,8 @@ def test_the_errstate_of_the_caller_applies(solve):
         solve([np.log] * 2, [0])
 
 
-def test_a_stationary_point_is_a_success_that_names_what_is_unknown(monkeypatch):
-    stationary = ffi.new("p2p_verdict *", lib.p2p_verdict_none())
-    stationary.outcome, stationary.sites = lib.P2P_STATIONARY, len(GRADIENTS)
-    monkeypatch.setattr(p2popt._one_call, "verdict_of", lambda _, *others: verdict_of(stationary, *others))
-    result = p2popt.minimize(None, [0, 0], jac=GRADIENTS)
+def test_a_stationary_point_is_a_success_that_names_what_is_unknown():
+    result = p2popt.minimize(None, [0, 0], jac=[lambda x, c=c: np.full(2, x.sum() - c) for c in range(3)])
     assert result.success
     assert result.message == "stationary: the gradient has vanished, but the error of the solution is unknown"
 
@@ -287,7 +282,9 @@ def test_an_exception_ends_only_its_node_of_a_real_swarm():
 
     failed, *others = processes.run(node, processes.local_swarm(3, return_timeout=0))
     assert isinstance(failed, KeyError)
-    assert [(r.success, r.verdict.outcome, r.verdict.missing) for r in others] == [(False, "partial", (0,))] * 2
+    assert [(r.success, r.verdict.outcome, r.verdict.diagnostics.ranks("missing")) for r in others] == [
+        (False, "partial", (0,))
+    ] * 2
 
 
 def test_the_swarm_may_come_from_a_launcher(monkeypatch):

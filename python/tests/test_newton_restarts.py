@@ -44,7 +44,7 @@ def assert_solved(result, expected):
 def test_a_stiff_contact_problem_is_solved():
     result = solve_stack(rounds=1000)
     assert_solved(result, FORCES)
-    assert result.verdict.has_newton_restart
+    assert result.verdict.diagnostics.newton_restart
 
 
 def test_zeros_in_a_newton_point_cost_no_rounds():
@@ -154,7 +154,7 @@ def test_newton_steps_follow_a_flat_direction_near_rounding_level(dim, independe
 def test_the_result_of_a_failed_run_is_not_trusted_on_resuming():
     """The first problem has no solution. That of the second lies along a flat direction from where the first ended."""
     end, verdict, state = solve_in_loop([lambda x: [-1, 1]] * 2, np.zeros(2))
-    assert verdict.growing
+    assert verdict.diagnostics.suspect_entries
     hessian = 1 + 1e-9 * np.eye(2)
     x, verdict, _ = solve_in_loop([lambda x: hessian @ (x - 2 * end) / end[0]] * 2, np.zeros(2), state=state)
     assert verdict.outcome == "converged"
@@ -262,14 +262,14 @@ def test_a_verdict_that_is_withheld_at_the_round_limit_is_explained(caplog):
 
 def test_a_first_order_verdict_says_that_it_rests_on_the_residual():
     result, exact = fit(5, 1e-4, second_order="no")
-    assert "not an error bound" in result.message and not result.verdict.has_newton_restart
+    assert "not an error bound" in result.message and not result.verdict.diagnostics.newton_restart
     assert_solved(fit(5, 1e-4, start=result.x)[0], exact)
 
 
 def test_an_easy_problem_needs_no_jacobian():
     result, exact = fit(200, 1)
     assert_solved(result, exact)
-    assert not result.verdict.has_newton_restart
+    assert not result.verdict.diagnostics.newton_restart
 
 
 def test_steady_convergence_needs_a_jacobian_only_if_the_rounds_would_run_out():
@@ -283,8 +283,8 @@ def test_steady_convergence_needs_a_jacobian_only_if_the_rounds_would_run_out():
         return result
 
     unlimited = solve()
-    assert not unlimited.verdict.has_newton_restart
-    assert solve(rounds=unlimited.nit * 3 // 4).verdict.has_newton_restart
+    assert not unlimited.verdict.diagnostics.newton_restart
+    assert solve(rounds=unlimited.nit * 3 // 4).verdict.diagnostics.newton_restart
 
 
 def test_newton_steps_avoid_a_saddle_point():
@@ -356,7 +356,7 @@ def test_a_requested_jacobian_may_be_twice_as_long_as_any_other_message(node_fil
     with node(0) as first, node(1) as second, node(2) as third:
         for result in first.result(), second.result(), third.result():
             assert_solved(result, exact)
-            assert result.verdict.has_newton_restart
+            assert result.verdict.diagnostics.newton_restart
 
 
 def spring_regions(dim):
@@ -392,7 +392,7 @@ def test_a_large_problem_is_solved_if_the_root_is_killed_during_an_attempt(game,
             assert root.exitcode == -signal.SIGKILL
         with processes.Process(solve, 0) as restarted:
             for result in restarted.result(), second.result(), third.result():
-                assert result.success and result.verdict.has_newton_restart, result.message
+                assert result.success and result.verdict.diagnostics.newton_restart, result.message
                 assert_allclose(result.x, expected, atol=1e-5)
 
 

@@ -14,7 +14,7 @@ def noisy(rank):
 @pytest.mark.parametrize("settings", [{}, {"step": 0.1}, {"method": "acold:local=2"}, {"batch": 1}])
 def test_minimize_succeeds(settings):
     result = p2popt.minimize(None, [0], jac=[noisy(rank) for rank in range(4)], rounds=100, **settings)
-    assert result.success and result.verdict.outcome == "approximate"
+    assert result.success and result.verdict.outcome == "unchecked"
     assert result.x == pytest.approx([1.5], abs=0.1)
 
 
@@ -57,7 +57,7 @@ def test_a_noisy_game_that_slows_down_on_its_way_has_no_success():
 
 def test_a_game_at_its_noise_floor_has_success():
     result, error = noisy_market(step=0.5)
-    assert result.success and result.verdict.outcome == "approximate" and error < 0.02
+    assert result.success and result.verdict.outcome == "unchecked" and error < 0.02
 
 
 def loop(swarm, rank, rounds=np.inf, **keywords):

@@ -81,7 +81,8 @@ def test_a_bound_includes_the_noise_of_every_node(noisy):
         return (x[0] - 2) ** 2 / 2, node.verdict
 
     gap, verdict = p2popt.simulate(3, tolerance=1e-13).run(work)[0]
-    assert verdict.measure == "bound" and gap <= verdict.figure < suggested_tolerance(verdict) <= 1e-8
+    assert verdict.measure == "suboptimality-bound"
+    assert gap <= verdict.optimality < suggested_tolerance(verdict) <= 1e-8
 
 
 @pytest.mark.parametrize("settings, warnings", [({}, 1), ({"method": "dgd:step=0.1"}, 1), ({"batch": 1}, 0)])
@@ -185,9 +186,7 @@ def test_the_optimum_of_one_site_may_be_the_origin():
 def test_a_sum_of_floats_may_start_at_the_optimum_of_one_site():
     jac, own, pooled = regression(0, 100, dtype=np.float32)
     result = p2popt.minimize(None, own, jac=jac, dtype="f32")
-    assert result.verdict.outcome != "approximate" and np.linalg.norm(result.x - pooled) < 0.01 * np.linalg.norm(
-        pooled
-    )
+    assert result.verdict.outcome != "unchecked" and np.linalg.norm(result.x - pooled) < 0.01 * np.linalg.norm(pooled)
 
 
 @pytest.mark.parametrize("label_noise", [0, 1e-3, 100])

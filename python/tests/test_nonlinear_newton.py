@@ -116,7 +116,7 @@ def test_an_attempt_continues_while_it_descends():
 def test_an_unfinished_attempt_keeps_its_progress():
     """The round limit interrupts the attempt."""
     (result, solution), (alone, _) = (hang_chain(rounds=400, second_order=allowed) for allowed in ("auto", "no"))
-    assert not result.success and result.verdict.has_newton_restart
+    assert not result.success and result.verdict.diagnostics.newton_restart
     assert chain_energy(result.x) - chain_energy(solution) < (chain_energy(alone.x) - chain_energy(solution)) / 2
 
 
@@ -140,7 +140,7 @@ def test_an_attempt_approaches_a_barrier(side):
     gradients = [lambda x, w=w: w * (1 / best - 1 / x) for w in weights]
     bounds = [(1e-12, None) if side > 0 else (None, -1e-12)]
     result = p2popt.minimize(None, side * random.uniform(1500, 3000, 600), jac=gradients, bounds=bounds, rounds=400)
-    assert result.success and result.verdict.has_newton_restart
+    assert result.success and result.verdict.diagnostics.newton_restart
     assert_allclose(result.x, best, rtol=1e-6)
 
 
@@ -253,6 +253,6 @@ def test_a_nonlinear_operator_keeps_its_pattern():
         return gradient(x)
 
     result = p2popt.minimize(None, np.zeros(256), jac=[watched, gradient], rounds=1000)
-    assert result.success and result.verdict.has_newton_restart
+    assert result.success and result.verdict.diagnostics.newton_restart
     assert_allclose(result.x, best, rtol=0, atol=1e-6)
     assert sum(searches) == 1

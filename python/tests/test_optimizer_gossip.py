@@ -61,7 +61,7 @@ def solve(make, schedule=lambda optimizer, rank: falling(optimizer), loss=parabo
         optimizer = Optimizer(make(model, rank), model, swarm)
         descend(model, optimizer, rank, scheduler=schedule(optimizer, rank), loss=loss)
         optimizer.leave()
-        assert optimizer.verdict.outcome == "approximate"
+        assert optimizer.verdict.outcome == "unchecked"
         return flat(model)
 
     first, *others = ring(**keys).run(node)
@@ -289,7 +289,7 @@ def test_a_loss_scaler_may_skip_steps_at_one_site():
         return model[0].item(), optimizer.verdict.outcome
 
     (result,) = set(ring().run(node))
-    assert result == (pytest.approx(7.5, abs=0.1), "approximate")
+    assert result == (pytest.approx(7.5, abs=0.1), "unchecked")
 
 
 def test_the_training_goes_on_after_a_parameter_is_unfrozen():
@@ -371,8 +371,9 @@ def test_the_run_ends_with_one_model_and_its_loss(keys):
     models, verdicts, losses = zip(*ring(**keys).run(node))
     assert len(set(models)) == 1
     for verdict in verdicts:
-        assert (verdict.outcome, verdict.included) == ("approximate", 4)
-        assert verdict.value == pytest.approx(np.mean(losses)) and verdict.value < verdict.start_value / 2
+        assert (verdict.outcome, verdict.nodes - verdict.missing) == ("unchecked", 4)
+        assert verdict.objective == pytest.approx(np.mean(losses))
+        assert verdict.objective < verdict.diagnostics.initial_objective / 2
 
 
 def test_a_model_that_has_learnt_nothing_is_no_success():
@@ -393,7 +394,7 @@ def test_the_others_go_on_learning_after_a_site_has_finished():
         optimizer = Optimizer(adam(model), model, swarm)
         descend(model, optimizer, rank, 40 if rank == 0 else 300, falling(optimizer))
         optimizer.leave()
-        return model[0].item(), optimizer.verdict.outcome, optimizer.verdict.missing
+        return model[0].item(), optimizer.verdict.outcome, optimizer.verdict.diagnostics.ranks("missing")
 
     assert ring().run(node) == [(pytest.approx(OPTIMUM_OF_THREE, abs=0.1), "partial", (0,))] * 4
 
@@ -404,7 +405,7 @@ def test_a_site_that_finishes_in_the_second_half_is_missing(caplog):
         optimizer = Optimizer(adam(model), model, swarm)
         descend(model, optimizer, rank, 170 if rank == 3 else 300, falling(optimizer))
         optimizer.leave()
-        return optimizer.verdict.outcome, optimizer.verdict.missing
+        return optimizer.verdict.outcome, optimizer.verdict.diagnostics.ranks("missing")
 
     assert ring().run(node) == [("partial", (3,))] * 4
     assert "node 0: partial: the accuracy was not checked; the result includes 3 of 4 sites" in caplog.text
@@ -424,7 +425,7 @@ def test_a_loss_that_is_not_finite_is_no_success_after_a_resume(loss):
 
     states = ring(2).run(node)
     outcomes = ring(2).run(lambda swarm, rank: node(swarm, rank, states))
-    assert outcomes == ["not converged" if loss else "approximate"] * 2
+    assert outcomes == ["not converged" if loss else "unchecked"] * 2
 
 
 def test_the_start_value_has_the_first_statistics():
@@ -437,7 +438,7 @@ def test_the_start_value_has_the_first_statistics():
         first = loss_of(model.eval(), rank, 0).item()
         train(model.train(), optimizer, rank, range(20))
         optimizer.leave()
-        return first, optimizer.verdict.start_value
+        return first, optimizer.verdict.diagnostics.initial_objective
 
     firsts, start_values = zip(*ring(2).run(node))
     assert start_values == pytest.approx([np.mean(firsts)] * 2)
@@ -496,7 +497,7 @@ def test_a_lost_site_makes_the_result_partial():
         if rank == 1:
             return kill(optimizer)
         optimizer.leave()
-        return model[0].item(), optimizer.verdict.outcome, optimizer.verdict.missing
+        return model[0].item(), optimizer.verdict.outcome, optimizer.verdict.diagnostics.ranks("missing")
 
     (result,) = set(ring().run(node)) - {None}
     assert result == (pytest.approx(OPTIMUM_OF_THREE, abs=0.1), "partial", (1,))
@@ -528,7 +529,7 @@ def test_a_node_that_returns_gets_the_second_moments():
 
     ((accuracy, outcome),) = set(simulation.run(node))
     ratios = moments[2][0] / moments[1][0]
-    assert accuracy > 0.92 and outcome == "approximate"
+    assert accuracy > 0.92 and outcome == "unchecked"
     assert moments[2][1] > 108 and 1 / 3 < ratios.min() and ratios.max() < 3
 
 
@@ -603,7 +604,7 @@ def test_four_processes_train_on_a_ring_and_one_is_killed_and_restarted():
         nodes[2].join()
         with Process(node, swarm.replace(rank=2), True) as nodes[2]:
             ((_, accuracy, outcome),) = {node.result() for node in nodes}
-    assert accuracy > 0.9 and outcome == "approximate"
+    assert accuracy > 0.9 and outcome == "unchecked"
 
 
 def test_acold_names_the_schedule_that_it_refuses():
@@ -654,7 +655,7 @@ def test_one_swarm_serves_two_trainings():
             results.append((round(model[0].item()), optimizer.verdict.outcome))
         return results
 
-    assert run(node, local_swarm(3)) == [[(0, "approximate"), (10, "approximate")]] * 3
+    assert run(node, local_swarm(3)) == [[(0, "unchecked"), (10, "unchecked")]] * 3
 
 
 # ---- batch normalisation

@@ -57,5 +57,5 @@ def test_gradually_rising_weights_reach_the_estimate_of_gauss_newton(seed):
     for least_deviation in 1e-2, 1e-3, 1e-4, 1e-5, 1e-6:
         result = p2popt.minimize([area(i) for i in range(AREAS)], x, (least_deviation,), jac=True, rounds=1000)
         x = result.x
-        assert result.success and not result.verdict.has_wrong_gradient
+        assert result.success and not result.verdict.diagnostics.wrong_gradient
     np.testing.assert_allclose(x, best, atol=1e-6)

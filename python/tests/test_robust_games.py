@@ -32,7 +32,7 @@ def true_error(x, x0, matrix, offsets, project):
 
 def largest_error(result, x0, matrix, offsets, project):
     """Return the largest relative error over the possible honest sets: all covered sites, or all but one."""
-    covered = offsets[list(result.verdict.covered)]
+    covered = offsets[list(result.verdict.diagnostics.ranks("included", "omitted"))]
     sets = [covered, *itertools.combinations(covered, len(covered) - 1)]
     return max(true_error(result.x, x0, matrix, chosen, project) for chosen in sets)
 
@@ -46,8 +46,10 @@ def test_a_game_with_bounds_passes_its_check(name, dtype):
     x0 = np.full(5, float(BOUNDS[name][0]))
     result = play(x0, COURNOT, OFFSETS, bounds=[BOUNDS[name]] * 5, dtype=dtype)
     expected = largest_error(result, x0, COURNOT, OFFSETS, lambda x: x.clip(*BOUNDS[name]))
-    assert result.success and result.verdict.measure == "error-estimate" and result.verdict.excluded == ()
-    assert result.verdict.figure == pytest.approx(expected, rel=0.02, abs=1e-9) and expected < 0.05
+    assert result.success
+    assert result.verdict.measure == "excess-loss-estimate"
+    assert result.verdict.excluded == 0
+    assert result.verdict.optimality == pytest.approx(expected, rel=0.02, abs=1e-9) and expected < 0.05
 
 
 @pytest.mark.parametrize("seed", range(4))
@@ -59,7 +61,7 @@ def test_a_point_with_the_wrong_active_set_fails(seed):
     x0 = random.choice([-1.0, 0, 1], 12)
     result = play(x0, matrix, offsets, bounds=[(-1, 1)] * 12, **BARELY_MOVES)
     expected = true_error(result.x, x0, matrix, offsets, lambda x: x.clip(-1, 1))
-    assert not result.success and result.verdict.figure == pytest.approx(1.0001 * expected, rel=1e-5)
+    assert not result.success and result.verdict.optimality == pytest.approx(1.0001 * expected, rel=1e-5)
 
 
 @pytest.mark.parametrize("settings", [{}, BARELY_MOVES])
@@ -70,12 +72,13 @@ def test_a_matrix_game_on_simplices(settings):
     x0, best = np.array([0, 0, 1, 0, 0, 1.0]), np.array([0.4, 0.6, 0, 0.4, 0.6, 0])
     result = play(x0, matrix, np.zeros((SITES, 6)), set="simplex|simplex", layers={"u": (3,), "v": (3,)}, **settings)
     expected = np.linalg.norm(result.x - best) / np.linalg.norm(x0 - best)
-    assert result.success == (not settings) and result.verdict.figure == pytest.approx(expected, rel=1e-3, abs=1e-7)
+    assert result.success == (not settings)
+    assert result.verdict.optimality == pytest.approx(expected, rel=1e-3, abs=1e-7)
 
 
 def test_a_run_may_start_at_the_vertex_that_solves_it():
     result = play([1.0, 0], np.eye(2), [[5, 10]] * SITES, set="simplex", **BARELY_MOVES)
-    assert result.success and result.verdict.figure == 0
+    assert result.success and result.verdict.optimality == 0
 
 
 def test_a_constant_operator_needs_a_bound():
@@ -110,8 +113,8 @@ def hiding_site(push):
 def test_forged_statistics_do_not_hide_the_error():
     with p2popt.simulate(SITES, max_byzantine=1, rounds=100, tolerance=0.25) as simulation:
         x, verdict = simulation.run(hiding_site(1e3))[1]
-    honest = [site for site in verdict.covered if site > 0]
-    assert verdict.figure >= true_error(x, 0, COURNOT, OFFSETS[honest], lambda x: x.clip(0, 15)) > 0.01
+    honest = [site for site in verdict.diagnostics.ranks("included", "omitted") if site > 0]
+    assert verdict.optimality >= true_error(x, 0, COURNOT, OFFSETS[honest], lambda x: x.clip(0, 15)) > 0.01
 
 
 @pytest.mark.parametrize(

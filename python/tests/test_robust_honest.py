@@ -62,7 +62,8 @@ def test_honest_nodes_accuse_nobody(kind, limit, caplog):
     with caplog.at_level(logging.WARNING, "p2popt"):
         result = run(nodes, **{"max_byzantine": 1, **settings, **limit})
     assert [line for line in caplog.messages if ACCUSATION.search(line)] == []
-    assert result.verdict.excluded == () and result.verdict.proof != "too-few-posts"
+    assert result.verdict.excluded == 0
+    assert result.verdict.diagnostics.certificate != "no-quorum"
 
 
 def test_a_forged_stop_is_still_reported(caplog):

@@ -65,7 +65,7 @@ def test_a_push_along_flat_directions_is_repaired():
     jac[2] = push
     result = problem.minimize(jac, rounds=600)
     assert result.success and problem.error(result.x, [2]) < 0.1
-    assert result.verdict.measure == "error-estimate" and "estimated at" in result.message
+    assert result.verdict.measure == "excess-loss-estimate" and "estimated at" in result.message
 
 
 @pytest.mark.parametrize("scale", [1, 1e-8])
@@ -83,14 +83,16 @@ def test_easy_and_hard_sites_agree(hard_sites):
     problem = Regression(130, sites=5)
     problem.a[:hard_sites, :, :3] *= 0.01
     result = problem.minimize(rounds=100)
-    assert result.success and len(result.verdict.covered) == 5 and problem.error(result.x) < 0.01
+    assert result.success
+    assert len(result.verdict.diagnostics.ranks("included", "omitted")) == 5
+    assert problem.error(result.x) < 0.01
 
 
 def test_the_estimate_is_close_to_the_largest_error_of_a_set():
     problem = Regression(130, decay=0.5)
     result = problem.solve(max_byzantine=1, rounds=40, tolerance=0, step=0.01)
     largest = max(problem.error(result.x, [site]) for site in range(4))
-    assert result.verdict.measure == "error-estimate" and 0.8 < result.verdict.figure / largest < 1.01
+    assert result.verdict.measure == "excess-loss-estimate" and 0.8 < result.verdict.optimality / largest < 1.01
 
 
 @pytest.mark.parametrize("is_warm", [False, True])
@@ -98,24 +100,28 @@ def test_the_estimate_is_close_to_the_largest_error_of_a_set():
 def test_a_refit_needs_no_preconditioner(dtype, is_warm):
     problem = Regression(130, decay=0.75)
     result = problem.minimize(start=is_warm * problem.optimum(), dtype=dtype, step=1e-3, rounds=10)
-    assert result.success and len(result.verdict.covered) == 4 and problem.error(result.x) < 0.02
+    assert result.success
+    assert len(result.verdict.diagnostics.ranks("included", "omitted")) == 4
+    assert problem.error(result.x) < 0.02
 
 
 @pytest.mark.parametrize("kind", ["hide", "noise", "nan", "model"])
 def test_forged_directions_and_statistics_do_not_hide_the_error(kind):
     problem = Regression(130, sites=7)
     result = problem.solve(max_byzantine=2, rounds=3, tolerance=0, byzantine=f"ipm+false-post:kind={kind}@0,1")
-    assert result.verdict.figure > 0.8 * problem.error(result.x, {0, 1, *result.verdict.excluded})
+    assert result.verdict.optimality > 0.8 * problem.error(
+        result.x, {0, 1, *result.verdict.diagnostics.ranks("missing", "excluded", "omitted")}
+    )
 
 
 @pytest.mark.filterwarnings("ignore:the aggregator almost entirely excluded", "ignore:the model is no better")
-@pytest.mark.parametrize("second_order, proof", [("auto", "given"), ("no", "no-hessians")])
-def test_the_model_of_a_poisoned_node_is_not_the_result(second_order, proof):
+@pytest.mark.parametrize("second_order, certificate", [("auto", "valid"), ("no", "no-hessians")])
+def test_the_model_of_a_poisoned_node_is_not_the_result(second_order, certificate):
     problem = Regression(129, sites=9)
     problem.y[0] *= -30
     for run in problem.minimize, problem.solve:
         result = run(max_byzantine=1, topology="torus", rounds=60, second_order=second_order, tolerance="auto")
-        assert result.verdict.proof == proof and problem.error(result.x, [0]) < 0.1
+        assert result.verdict.diagnostics.certificate == certificate and problem.error(result.x, [0]) < 0.1
 
 
 @pytest.mark.parametrize("prox", ["l1:lambda=0.5", "ball:r=3"])
@@ -125,7 +131,7 @@ def test_the_prox_of_a_method_leaves_only_the_loss_ratio(prox):
     The verdict can then only compare the loss of the result with that of a trivial baseline.
     """
     result = Regression(5, rows_per_parameter=20).solve(max_byzantine=1, rounds=50, method=f"byz-ef21:prox={prox}")
-    assert result.verdict.measure == "loss-ratio"
+    assert result.verdict.measure == "loss-ratio-bound"
 
 
 def test_reconciled_models_stay_in_the_set_of_the_method():
@@ -151,6 +157,6 @@ def test_an_estimate_that_is_still_growing_is_extrapolated():
         jac = [gradient(site) for site in range(4)]
         return p2popt.minimize(
             None, np.zeros(dim), jac=jac, max_byzantine=1, rounds=1, tolerance=0, step=1e-3
-        ).verdict.figure
+        ).verdict.optimality
 
     assert 0.15 < estimate(130) / estimate(101) < 1  # the subspace itself holds a tenth of the error

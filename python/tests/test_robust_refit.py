@@ -42,6 +42,10 @@ def solve(X, y, **settings):
     return p2popt.fit(X, y, "least-squares", len(X) // ROWS, max_byzantine=1, shard="contiguous", **settings)
 
 
+def left_out(verdict):
+    return [rank for rank, state in enumerate(verdict["diagnostics"]["participation"]) if state != "included"]
+
+
 def run_tool(folder, X, y, *options, site=None):
     """Return the completed process and model.json. The sites are named s0, s1 and so on."""
     site = np.arange(len(X)) // ROWS if site is None else site
@@ -73,7 +77,7 @@ def test_the_refit_does_not_readmit_a_site_with_rotated_classes(tmp_path):
     site = np.array([random.choice(6, p=shares[k]) for k in y])
     labels = (np.array([3, 0, 2, 1, 4, 5])[y] + (site == 5)) % 6
     _, model = run_tool(tmp_path, X, [f"c{k}" for k in labels], site=site)
-    assert model["verdict"]["excluded"] == [5]
+    assert left_out(model["verdict"]) == [5]
 
 
 def test_a_site_that_only_the_refit_omits_is_named(tmp_path):
@@ -82,17 +86,19 @@ def test_a_site_that_only_the_refit_omits_is_named(tmp_path):
     with pytest.warns(RuntimeWarning, match="excludes site 6"):
         result = solve(X, y)
     assert result.x == pytest.approx(least_squares(X[:-ROWS], y[:-ROWS]), abs=1e-6)
-    assert result.verdict.covered == tuple(range(7)) and result.verdict.excluded == (6,)
+    assert result.verdict.diagnostics.ranks("included", "omitted") == tuple(range(7))
+    assert result.verdict.diagnostics.ranks("omitted") == (6,)
     done, model = run_tool(tmp_path, X, y)
     assert "the refit excludes site 6" in done.stdout and 'site 6 is "s6"' in done.stdout
-    assert done.returncode == 0 and model["verdict"]["excluded"] == [6]
+    assert done.returncode == 0 and left_out(model["verdict"]) == [6]
 
 
 def test_iid_sites_have_an_influence_of_about_1(tmp_path):
     X, y = sites_with_offsets(9, 0, 0)
     verdict = solve(X, y).verdict
-    assert len(verdict.influence) == 9 and np.mean(verdict.influence) == pytest.approx(1, abs=0.3)
-    assert verdict.influential_site is None and "Influence" not in run_tool(tmp_path, X, y)[0].stdout
+    assert len(verdict.diagnostics.influence) == 9
+    assert np.mean(verdict.diagnostics.influence) == pytest.approx(1, abs=0.3)
+    assert verdict.diagnostics.influential_node is None and "Influence" not in run_tool(tmp_path, X, y)[0].stdout
 
 
 @pytest.mark.parametrize("options", [[], ["--rounds=100", "--tolerance=0"]], ids=["refit", "no refit"])
@@ -101,18 +107,21 @@ def test_a_site_that_stands_out_is_named_although_it_is_not_excluded(options, tm
     done, model = run_tool(tmp_path, X, y, *options)
     assert 'Influence       site 8 ("s8") stands out' in done.stdout and "check its labels and units" in done.stdout
     verdict = json.loads(run_tool(tmp_path, X, y, "--json", *options)[0].stdout)["verdict"]
-    assert verdict["excluded"] == [] and verdict["influential_site"] == 8
-    assert verdict["influence"] == model["verdict"]["influence"] and np.argmax(verdict["influence"]) == 8
+    assert verdict["excluded"] == 0 and verdict["diagnostics"]["influential_node"] == 8
+    assert verdict["diagnostics"]["influence"] == model["verdict"]["diagnostics"]["influence"]
+    assert np.argmax(verdict["diagnostics"]["influence"]) == 8
 
 
 def test_a_site_without_statistics_has_no_influence():
     verdict = solve(*sites_with_offsets(5, 0, 0), byzantine="false-post:kind=nan@2").verdict
-    assert list(np.isnan(verdict.influence)) == [False, False, True, False, False]
+    assert list(np.isnan(verdict.diagnostics.influence)) == [False, False, True, False, False]
 
 
 def test_a_loss_ratio_has_no_influence():
     verdict = solve(*sites_with_offsets(5, 0, 0), second_order="no", tolerance=1).verdict
-    assert verdict.measure == "loss-ratio" and verdict.influence == () and verdict.influential_site is None
+    assert verdict.measure == "loss-ratio-bound"
+    assert verdict.diagnostics.influence == ()
+    assert verdict.diagnostics.influential_node is None
 
 
 @pytest.mark.parametrize("seed", [1, 2])
@@ -122,7 +131,7 @@ def test_a_unit_error_does_not_fail_a_good_model(seed):
     X[-ROWS:, 0] *= 100
     with pytest.warns(RuntimeWarning, match="excludes site 8"):
         result = solve(X, y)
-    assert result.verdict.proof == "given" and error_of(result.x, X, y) < 1e-6
+    assert result.verdict.diagnostics.certificate == "valid" and error_of(result.x, X, y) < 1e-6
 
 
 @pytest.mark.parametrize("topology", ["complete", "torus"])
@@ -130,7 +139,8 @@ def test_a_unit_error_does_not_fail_a_good_model(seed):
 def test_forged_statistics_cannot_hide_the_harm(forgery, topology):
     X, y = sites_with_offsets(9, 0.7, 1)
     result = solve(X, y, byzantine=f"sign-flip+false-post:kind={forgery}@8", topology=topology, rounds=200)
-    assert set(range(8)) <= set(result.verdict.covered) and error_of(result.x, X, y) <= result.verdict.figure
+    assert set(range(8)) <= set(result.verdict.diagnostics.ranks("included", "omitted"))
+    assert error_of(result.x, X, y) <= result.verdict.optimality
 
 
 def test_a_forged_weight_cannot_hide_the_gain():
@@ -150,5 +160,6 @@ def test_an_anchor_blocks_the_refit_only_near_the_optimum(start, is_blocked):
     best = least_squares(X[:-ROWS], y[:-ROWS])
     settings = dict(start=best + start, method="byz-ef21:step=1e-12", rounds=2)
     result = solve(X, y, byzantine="false-post:kind=anchor@8", **settings)
-    assert result.verdict.proof == "given" and len(result.verdict.excluded) == (0 if is_blocked else 1)
+    assert result.verdict.diagnostics.certificate == "valid"
+    assert len(result.verdict.diagnostics.ranks("missing", "excluded", "omitted")) == (0 if is_blocked else 1)
     assert result.x == pytest.approx(best + start * is_blocked, abs=0.01)

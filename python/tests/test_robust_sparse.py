@@ -28,7 +28,8 @@ def pooled_fit(sites):
 def test_the_rounds_alone_fit_raw_units():
     """With tolerance=0 there is no final refit. The label noise alone gives a mean squared error of about 1."""
     result = p2popt.minimize(None, np.zeros(4), jac=gradients(sites := raw_sites()), rounds=100, tolerance=0, **TORUS)
-    assert result.verdict.proof == "given" and np.mean([(a @ result.x - y) ** 2 for a, y in sites]) < 1.2
+    assert result.verdict.diagnostics.certificate == "valid"
+    assert np.mean([(a @ result.x - y) ** 2 for a, y in sites]) < 1.2
 
 
 @pytest.mark.parametrize("dtype", ["f64", "f32"])
@@ -46,7 +47,7 @@ def test_a_simplex():
     centres = [0.4, 1, -1] + np.outer(np.linspace(-0.1, 0.1, 9), [1, -1, 1])
     jac = [lambda x, c=c: x - c for c in centres]
     result = p2popt.minimize(None, np.ones(3) / 3, jac=jac, set="simplex", rounds=60, **TORUS)
-    assert result.verdict.proof == "given" and result.x == pytest.approx([0.2, 0.8, 0], abs=1e-5)
+    assert result.verdict.diagnostics.certificate == "valid" and result.x == pytest.approx([0.2, 0.8, 0], abs=1e-5)
 
 
 def test_application_driven_loops_end_with_the_refitted_model():
@@ -55,12 +56,12 @@ def test_application_driven_loops_end_with_the_refitted_model():
         with p2popt.Node(swarm, x, g) as node:
             while node.next():
                 g[:] = jac[rank](x)
-        return x, node.verdict.proof
+        return x, node.verdict.diagnostics.certificate
 
     jac = gradients(sites := raw_sites())
     with p2popt.simulate(9, rounds=60, tolerance=1, **NEEDS_REFIT) as sim:
         for x, proof in sim.run(loop):
-            assert proof == "given" and x == pytest.approx(pooled_fit(sites), rel=1e-4)
+            assert certificate == "valid" and x == pytest.approx(pooled_fit(sites), rel=1e-4)
 
 
 @pytest.mark.parametrize("factor", [np.nan, -1000])
@@ -77,26 +78,28 @@ def test_a_table_agrees_with_an_ordinary_run(problem, batch):
     X = random.normal(size=(900, 4))
     y = 1.0 * (X @ [2, -2, 0, 0] + random.logistic(size=len(X)) > 0)
     result = p2popt.fit(X, y, problem, 9, rounds=300, batch=batch, **(TORUS if batch else NEEDS_REFIT))
-    assert result.verdict.proof == "given"
+    assert result.verdict.diagnostics.certificate == "valid"
     assert result.x == pytest.approx(p2popt.fit(X, y, problem).x, rel=0.05, abs=0.07 if batch else 0.01)
 
 
 @ANY_OUTCOME
 @pytest.mark.filterwarnings("ignore:the aggregator almost entirely excluded")
 @pytest.mark.parametrize(
-    "nodes, features, problem, settings, proof, reason",
+    "nodes, features, problem, settings, certificate, reason",
     [
         (9, 2, "mlp:hidden=2", {}, "nonconvex", "a neural network"),
         (9, 129, "lasso:lambda=0.1", {}, "too-many-parameters", "too many parameters"),
-        (72, 2, "logistic", {}, "too-many-sites", "too many sites"),
+        (72, 2, "logistic", {}, "too-many-nodes", "too many sites"),
         (9, 2, "logistic", {"second_order": "no"}, "no-hessians", "needs Hessians"),
     ],
 )
 @pytest.mark.slow
-def test_a_run_without_a_certificate_says_why(nodes, features, problem, settings, proof, reason):
+def test_a_run_without_a_certificate_says_why(nodes, features, problem, settings, certificate, reason):
     X = np.random.default_rng(0).normal(size=(300, features))
     verdict = p2popt.fit(X, 1.0 * (X.sum(1) > X[::-1, 0]), problem, nodes, rounds=3, **TORUS, **settings).verdict
-    assert verdict.proof == proof and "cannot be certified" in str(verdict) and reason in str(verdict)
+    assert verdict.diagnostics.certificate == certificate
+    assert "cannot be certified" in str(verdict)
+    assert reason in str(verdict)
 
 
 @ANY_OUTCOME

@@ -38,7 +38,9 @@ def test_a_faulty_site_is_excluded_with_one_warning(faulty):
     with pytest.warns(RuntimeWarning, match=f"excludes site {faulty}") as caught:
         result = regress([*honest[:faulty], (a, 1000 * y), *honest[faulty:]])
     assert [warning.filename for warning in caught] == [__file__]
-    assert result.success and result.verdict.excluded == (faulty,) and rmse_ratio(honest, result.x) < 1.05
+    assert result.success
+    assert result.verdict.diagnostics.ranks("missing", "excluded", "omitted") == (faulty,)
+    assert rmse_ratio(honest, result.x) < 1.05
 
 
 def test_a_warm_start_succeeds():
@@ -84,7 +86,7 @@ def test_a_refit_finds_the_optimum_of_the_honest_sites(count, f):
     sites = iid_sites(count)
     with pytest.warns(RuntimeWarning, match="the result excludes"):
         result = regress([(a, 30 * y) for a, y in sites[:f]] + sites[f:], max_byzantine=f, **ONLY_REFIT)
-    assert result.success and result.verdict.excluded == tuple(range(f))
+    assert result.success and result.verdict.diagnostics.ranks("missing", "excluded", "omitted") == tuple(range(f))
     assert result.x == pytest.approx(pooled_fit(sites[f:]), abs=1e-5)
 
 
@@ -94,7 +96,8 @@ def test_a_refit_of_a_table_agrees_with_an_ordinary_run(problem):
     X = random.normal(size=(600, 4))
     y = 1.0 * (X @ [2, -2, 0, 0] + random.logistic(size=len(X)) > 0)
     result, expected = p2popt.fit(X, y, problem, 6, max_byzantine=1, **ONLY_REFIT), p2popt.fit(X, y, problem).x
-    assert result.verdict.proof == "given" and result.x == pytest.approx(expected, rel=0.05, abs=0.01)
+    assert result.verdict.diagnostics.certificate == "valid"
+    assert result.x == pytest.approx(expected, rel=0.05, abs=0.01)
     assert list(result.x == 0) == list(expected == 0)
 
 
@@ -128,7 +131,7 @@ def test_a_node_with_a_nan_gradient_is_one_of_the_faults(settings):
     iterates = []
     with pytest.warns(RuntimeWarning, match="excludes site 0"):
         result = solve([np.nan, 1, 1.1, 1.2, 1.3])
-    assert result.success and result.verdict.missing == (0,) and len(iterates) == result.nit
+    assert result.success and result.verdict.diagnostics.ranks("missing") == (0,) and len(iterates) == result.nit
     assert 1 < result.x[0] < 1.3 and result.fun < 0.02
     with pytest.raises(p2popt.Diverged):
         solve([np.nan, np.nan, 1.1, 1.2, 1.3])
@@ -148,7 +151,7 @@ def test_the_estimate_covers_a_steep_site_that_attracts_the_refit():
     result = p2popt.minimize(fun, 0 * best, jac=[lambda x, c=c, k=k: k * (x - c) for c, k in sites], max_byzantine=1)
     error, error_of_a_loss = np.array([((result.x - best) ** 2).sum(), distances.max() / 7**2]) / distances.mean()
     assert result.success and 4 * error_of_a_loss < error < 3 / 7
-    assert result.verdict.figure >= error * (1 - 1e-6)
+    assert result.verdict.optimality >= error * (1 - 1e-6)
 
 
 def test_the_bound_covers_a_site_whose_long_rows_set_a_coefficient():
@@ -162,5 +165,5 @@ def test_the_bound_covers_a_site_whose_long_rows_set_a_coefficient():
     y[-40:] = (best[0] + 0.18) * X[-40:, 0]
     result = p2popt.fit(X, y, "least-squares", 16, max_byzantine=1, shard="contiguous")
     error = np.mean((a @ (result.x - best)) ** 2) / np.var(a @ best)
-    assert result.verdict.proof == "given" and result.x[0] - best[0] > 0.15
-    assert result.verdict.measure == "error-bound" and error <= result.verdict.figure
+    assert result.verdict.diagnostics.certificate == "valid" and result.x[0] - best[0] > 0.15
+    assert result.verdict.measure == "excess-loss-bound" and error <= result.verdict.optimality

@@ -57,8 +57,8 @@ CASES = {
     "nonconvex": (double_well, dict(x0=[1.2, -1.4, 2]), "converged"),
     "game": (rotation, dict(game=True), "converged"),
     "bounded game": (rotation, dict(game=True, bounds=[(0, 1)] * 3), "converged"),
-    "detected noise": (noisy, dict(rounds=100), "approximate"),
-    "declared noise": (noisy, dict(rounds=100, batch=8), "approximate"),
+    "detected noise": (noisy, dict(rounds=100), "unchecked"),
+    "declared noise": (noisy, dict(rounds=100, batch=8), "unchecked"),
     "outlier": (lambda: regression(5, broken=1, shift=1e3), dict(max_byzantine=1), "approximate"),
     "tolerated NaN": (lambda: regression(5, broken=1, shift=np.nan), dict(max_byzantine=1), "partial"),
     "no tolerance": (regression, dict(tolerance=0, rounds=20), "unchecked"),
@@ -128,5 +128,7 @@ def test_a_lower_penalty_does_not_excuse_a_higher_objective():
     """
     with pytest.warns(p2popt.ToleranceWarning):
         result = in_python(non_iid(), **BIASED)
-    assert not result.success and result.verdict.no_better
-    assert (result.verdict.start_value, result.verdict.value) == pytest.approx((28.09, 54.03), abs=0.01)
+    assert not result.success and result.verdict.reason == "no-improvement"
+    assert (result.verdict.diagnostics.initial_objective, result.verdict.objective) == pytest.approx(
+        (28.09, 54.03), abs=0.01
+    )

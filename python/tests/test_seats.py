@@ -72,7 +72,7 @@ def test_an_application_fills_and_empties_a_seat():
             await_value(members, 7)
             members[0].tasks.put(remove_before_a_mean)
             await_value(members[::2], 7.2)
-            assert members[0].node.verdict.members == (0, 2)
+            assert members[0].node.verdict.diagnostics.participation[:3] == ("included", "vacant", "included")
             with pytest.raises(p2popt.Refused, match="was removed"):
                 members[1].result.result(PATIENCE)
         finally:

@@ -33,7 +33,7 @@ def fit(rows, labels, problem, nodes=4, **settings):
 @pytest.mark.parametrize("nodes, topology", [(5, "path"), (16, "ring")])
 def test_sorted_labels_far_from_zero(nodes, topology):
     result = fit(A, FAR, "ridge:intercept=yes,lambda=1e-6", nodes, topology=topology, shard="by-label")
-    assert result.verdict.outcome == "approximate" and error_of(result.x) < 1.05
+    assert result.verdict.outcome == "unchecked" and error_of(result.x) < 1.05
 
 
 def test_columns_far_from_zero():
@@ -92,7 +92,7 @@ def test_a_short_run_is_no_better_than_a_constant(problem):
 @pytest.mark.parametrize("problem", ["ridge:intercept=yes", "lasso:intercept=yes", "mlp:hidden=4,loss=squares"])
 def test_a_large_penalty_may_give_a_constant(problem):
     result = fit(A, FAR, f"{problem},lambda=1e5")
-    assert result.verdict.outcome == "approximate"
+    assert result.verdict.outcome == "unchecked"
     assert result.model.predict(A) == pytest.approx(FAR.mean(), abs=0.2)
 
 
@@ -124,9 +124,9 @@ def minimize(labels, nodes, start=0, has_loss=True, **settings):
 def test_the_verdict_reports_the_loss_of_a_user_problem():
     """The loss is half the mean squared error, so noise of variance 1 leaves about 0.5."""
     result = minimize(SCORES + NOISE, 4, rounds=200)
-    assert result.success and result.fun < 0.55 and not result.verdict.is_steep
-    assert result.verdict.value == pytest.approx(result.fun)
-    assert result.verdict.start_value == pytest.approx(np.mean((SCORES + NOISE) ** 2) / 2)
+    assert result.success and result.fun < 0.55 and result.verdict.diagnostics.trend != "loss-falling"
+    assert result.verdict.objective == pytest.approx(result.fun)
+    assert result.verdict.diagnostics.initial_objective == pytest.approx(np.mean((SCORES + NOISE) ** 2) / 2)
 
 
 def test_a_user_problem_fails_if_its_loss_has_risen():
@@ -138,7 +138,7 @@ def test_a_user_problem_fails_if_its_loss_has_risen():
 def test_a_user_model_worse_than_a_constant_causes_a_warning():
     with pytest.warns(RuntimeWarning, match="the loss is still falling steeply"):
         result = minimize(FAR, 10, has_loss=False, topology="path", rounds=250)
-    assert result.verdict.is_steep and error_of(result.x) > FAR.std()
+    assert result.verdict.diagnostics.trend == "loss-falling" and error_of(result.x) > FAR.std()
 
 
 @pytest.mark.filterwarnings("error")
@@ -158,7 +158,9 @@ def test_an_all_zero_column_under_a_penalty_is_not_steep():
     result = p2popt.minimize(None, np.full(6, 0.1), jac=[lambda x, site=site: gradient(x, site) for site in range(4)])
     pooled = rows.reshape(-1, 6)
     best = np.linalg.solve(pooled.T @ pooled / 2000 + penalty * np.eye(6), pooled.T @ labels.ravel() / 2000)
-    assert result.success and not result.verdict.is_steep and loss(result.x) < 1.01 * loss(best)
+    assert result.success
+    assert result.verdict.diagnostics.trend != "loss-falling"
+    assert loss(result.x) < 1.01 * loss(best)
 
 
 @pytest.mark.parametrize("slow", [0, 1])
@@ -185,7 +187,7 @@ def test_a_travelling_entry_is_found_at_any_place(slow):
     result = p2popt.minimize(
         None, np.zeros(1024), jac=[gradient(np.random.default_rng(k)) for k in range(2)], rounds=40, step=1e-3
     )
-    assert result.verdict.still_moves and not result.success
+    assert result.verdict.diagnostics.trend == "moving" and not result.success
 
 
 @pytest.mark.slow
@@ -234,7 +236,7 @@ def test_a_tiny_initial_point_is_as_good_as_zero(start, unit):
 def test_a_run_that_ends_above_its_start_fails(method, options):
     with pytest.warns(p2popt.ToleranceWarning, match="no better than the initial point"):
         result = minimize_iid(0, method=method, rounds=10, **options)[0]
-    assert not result.success and result.verdict.value > 2 * result.verdict.start_value
+    assert not result.success and result.verdict.objective > 2 * result.verdict.diagnostics.initial_objective
     assert minimize_iid(0, method=method, rounds=10, tolerance=0, **options)[0].verdict.outcome != "not converged"
 
 
@@ -242,12 +244,12 @@ def test_a_run_that_ends_above_its_start_fails(method, options):
 def test_a_warm_start_at_the_optimum_succeeds(method):
     """Minibatch noise raises the loss slightly above its minimum, which must not count as a failure."""
     result = minimize_iid(np.linalg.lstsq(A, SCORES / 4 + NOISE, rcond=None)[0], method=method, rounds=100)[0]
-    assert result.success and result.verdict.value > result.verdict.start_value
+    assert result.success and result.verdict.objective > result.verdict.diagnostics.initial_objective
 
 
 def test_the_loss_may_rise_from_an_infeasible_start():
     result = minimize_iid(0, method="dgd:step=0.05", rounds=50, bounds=[(3, 4)])[0]
-    assert result.verdict.outcome == "approximate"
+    assert result.verdict.outcome == "unchecked"
 
 
 @pytest.mark.filterwarnings("ignore::p2popt.ToleranceWarning")
@@ -258,7 +260,7 @@ def test_a_built_in_model_is_compared_with_its_own_start(batch):
         return p2popt.fit(A, np.exp(SCORES / 6), "ridge", 8, **settings).verdict
 
     risen = verdict(0.6)
-    assert risen.no_better and not risen.success and verdict(0.6, tolerance=0).success
+    assert risen.diagnostics.no_better_than != "none" and not risen.success and verdict(0.6, tolerance=0).success
     assert "not checked" in str(verdict(1e-4))
     assert verdict(1e-4).success == verdict(1e-4, start=np.full(11, 100)).success == (batch > 0)
 
@@ -280,7 +282,10 @@ def test_the_prox_of_the_method_is_part_of_the_loss(start, method, has_risen):
     the indicator function of the box falls.
     """
     losses, gradients = [lambda x: (x[0] - 1) ** 2 / 2] * 2, [lambda x: x - 1] * 2
-    assert p2popt.minimize(losses, [start], jac=gradients, method=method, rounds=6).verdict.no_better == has_risen
+    assert (
+        p2popt.minimize(losses, [start], jac=gradients, method=method, rounds=6).verdict.diagnostics.no_better_than
+        != "none"
+    ) == has_risen
 
 
 @pytest.mark.parametrize("nodes", [1, 4])
@@ -299,4 +304,4 @@ def test_rare_features_under_a_penalty_are_not_steep(nodes, start, callback, is_
 
     settings = dict(batch=16, rounds=200, tolerance=0, callback=callback)
     result = p2popt.minimize(None, start * best, jac=[gradient] * nodes, **settings)
-    assert result.verdict.is_steep == is_steep
+    assert (result.verdict.diagnostics.trend == "loss-falling") == is_steep

@@ -32,21 +32,24 @@ def regression(A, start=0, rounds=400):
 @pytest.mark.parametrize("start", [0, np.linspace(-1e-3, 1e-3, 6)])
 def test_raw_columns_fail_with_the_entries_and_a_remedy(start):
     result = regression(Z * RAW, start)
-    assert not result.success and 4 in result.verdict.growing
-    assert ", ".join(map(str, result.verdict.growing)) in result.message and "rescale" in result.message
+    assert not result.success and 4 in result.verdict.diagnostics.suspect_entries
+    assert ", ".join(map(str, result.verdict.diagnostics.suspect_entries)) in result.message
+    assert "rescale" in result.message
 
 
 def test_one_large_column_is_named():
     result = regression(Z * [1, 1, 1, 1, 1e4, 1])
-    assert not result.success and 4 in result.verdict.growing
+    assert not result.success and 4 in result.verdict.diagnostics.suspect_entries
 
 
 def test_standardised_columns_succeed_and_a_short_run_does_not_blame_them():
-    assert regression(Z).success and not regression(Z, rounds=30).verdict.growing
+    assert regression(Z).success and not regression(Z, rounds=30).verdict.diagnostics.suspect_entries
 
 
 def test_a_rare_feature_is_not_a_small_scale():
-    assert not regression(np.c_[Z, LABELS * (np.arange(6000) % 2000 < 4)], rounds=30).verdict.growing
+    assert not regression(
+        np.c_[Z, LABELS * (np.arange(6000) % 2000 < 4)], rounds=30
+    ).verdict.diagnostics.suspect_entries
 
 
 @pytest.mark.parametrize("size, decay", [(0.3, 0.03), (0.3, 0.3), (3, 0)])

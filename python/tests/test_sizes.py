@@ -45,17 +45,17 @@ def test_an_easy_or_first_order_run_measures_no_hessian(condition, second_order,
     caplog.set_level("INFO")
     gradients, _ = convolution(540, condition)
     result = p2popt.minimize(None, np.zeros(540), jac=gradients, rounds=1200, second_order=second_order)
-    assert (result.verdict.outcome, result.verdict.measure) == (outcome, "gradient")
+    assert (result.verdict.outcome, result.verdict.measure) == (outcome, "gradient-norm")
     assert "dense Hessian" not in caplog.text
 
 
 @pytest.mark.parametrize(
     "penalty, tolerance, outcome, measure",
     [
-        (1e-3, 1e-5, "converged", "bound"),
-        (0, 1e-5, "converged", "suboptimality"),
-        (0, 1e-9, "converged", "suboptimality"),
-        (0, 1e-18, "not converged", "suboptimality"),
+        (1e-3, 1e-5, "converged", "suboptimality-bound"),
+        (0, 1e-5, "converged", "suboptimality-estimate"),
+        (0, 1e-9, "converged", "suboptimality-estimate"),
+        (0, 1e-18, "not converged", "suboptimality-estimate"),
     ],
 )
 def test_a_tolerance_keeps_its_units_in_single_precision(penalty, tolerance, outcome, measure):
@@ -72,7 +72,7 @@ def test_a_tolerance_keeps_its_units_in_single_precision(penalty, tolerance, out
     assert (fit.verdict.outcome, fit.verdict.measure) == (outcome, measure)
     assert "f - f*" in str(fit.verdict)
     if outcome == "converged":
-        assert (fit.x - best) @ hessian @ (fit.x - best) / 2 <= fit.verdict.figure <= tolerance
+        assert (fit.x - best) @ hessian @ (fit.x - best) / 2 <= fit.verdict.optimality <= tolerance
 
 
 def exact_excess(X, y, l2, l1, x):
@@ -110,8 +110,8 @@ def test_the_bound_includes_the_rounding_of_the_gradient(l2, l1, rows, method):
         problem = f"lasso:lambda={l1}" if l1 else f"ridge:lambda={l2}"
         fit = p2popt.fit(X, y, problem, nodes=3, method=method, rounds=600)
         assert fit.verdict.outcome in ("converged", "stationary"), seed
-        if fit.verdict.measure == "bound":
-            assert exact_excess(X, y, l2, l1, fit.x) <= fit.verdict.figure <= fit.verdict.tolerance < 0.1, seed
+        if fit.verdict.measure == "suboptimality-bound":
+            assert exact_excess(X, y, l2, l1, fit.x) <= fit.verdict.optimality <= fit.verdict.tolerance < 0.1, seed
 
 
 @pytest.mark.parametrize("excess", [0, 1])

@@ -21,7 +21,7 @@ pytestmark = pytest.mark.filterwarnings("ignore::p2popt.ToleranceWarning")
 
 
 def assert_solved(result, expected, error=1e-6):
-    assert result.verdict.outcome == "converged" and result.verdict.has_newton_restart, result.message
+    assert result.verdict.outcome == "converged" and result.verdict.diagnostics.newton_restart, result.message
     assert_allclose(result.x, expected, rtol=0, atol=error)
 
 
@@ -128,14 +128,14 @@ def test_only_an_isolated_minimum_is_reported_as_converged(block, outcome):
     """The gradient of the last two entries is 0 from the start, so only the verdict can notice their curvature."""
     A, best = springs(2100, 1e-5)
     result = minimize(sparse.block_diag([A, block], "csr").dot, np.r_[A @ best, 0, 0])
-    assert result.verdict.outcome == outcome and result.verdict.has_newton_restart
+    assert result.verdict.outcome == outcome and result.verdict.diagnostics.newton_restart
     assert_allclose(result.x[:-2], best, rtol=1e-6)
 
 
 def test_a_chain_that_can_move_as_a_whole_is_only_stationary():
     A, best = springs(2100, 0)
     result = minimize(A.dot, A @ best)
-    assert result.verdict.outcome == "stationary" and result.verdict.has_newton_restart
+    assert result.verdict.outcome == "stationary" and result.verdict.diagnostics.newton_restart
     assert np.ptp(result.x - best) < 1e-6
 
 
@@ -156,7 +156,7 @@ def test_only_a_hard_problem_with_consent_requests_a_matrix(solve, ridge, second
     A, best = springs(1030, ridge)
     result = solve(A.dot, A @ best, second_order=second_order)
     assert result.success == (second_order == "auto")
-    assert ("beginning a Newton attempt" in caplog.text) == result.verdict.has_newton_restart == asks
+    assert ("beginning a Newton attempt" in caplog.text) == result.verdict.diagnostics.newton_restart == asks
     assert "too dense" not in caplog.text
 
 
@@ -195,5 +195,5 @@ def test_an_offset_does_not_prevent_the_attempt_of_a_minimisation():
     matrix, best = springs(2100, 1e-7)
     start, load = np.full(2100, 5e7), matrix @ best
     result = p2popt.minimize(None, start, jac=[lambda x: matrix @ (x - start) - load] * 2, rounds=400)
-    assert result.success and result.verdict.has_newton_restart
+    assert result.success and result.verdict.diagnostics.newton_restart
     assert_allclose(result.x - start, best, rtol=0, atol=0.01)  # the rounds alone leave an error of 4

@@ -233,7 +233,8 @@ def test_an_unbounded_problem_is_diagnosed(gradients, dim, settings, growing):
     """The diagnosis takes about 90 to 950 rounds. The limit separates it from a run that uses all 3000."""
     result = p2popt.minimize(None, np.zeros(dim), jac=gradients, rounds=3000, **settings)
     assert not result.success and result.nit < 2500 and "the problem appears to be unbounded" in result.message
-    assert set(result.verdict.growing) <= set(growing) and len(result.verdict.growing) == min(len(growing), 8)
+    assert set(result.verdict.diagnostics.suspect_entries) <= set(growing)
+    assert len(result.verdict.diagnostics.suspect_entries) == min(len(growing), 8)
 
 
 @pytest.mark.parametrize("seed", [46, 82, 106])
@@ -270,7 +271,9 @@ def test_a_run_that_ends_on_a_ray_names_it():
 )
 def test_a_distant_minimum_is_not_given_up(gradients, dim, settings, best):
     result = p2popt.minimize(None, np.zeros(dim), jac=gradients, rounds=3000, **settings)
-    assert result.success and not result.verdict.growing and result.x[0] == pytest.approx(best, rel=1e-3)
+    assert result.success
+    assert not result.verdict.diagnostics.suspect_entries
+    assert result.x[0] == pytest.approx(best, rel=1e-3)
 
 
 @pytest.mark.parametrize("seed", [21016, 900448])
@@ -335,7 +338,7 @@ def test_the_three_recipes_agree():
     u = names["saddle"].x[3:]
     assert abs(a.T @ u).max() < 1e-6 and abs(u).max() <= 1
     for name, outcome, excess in [
-        ("stochastic", "approximate", 1e-3),
+        ("stochastic", "unchecked", 1e-3),
         ("smoothed", "converged", 1e-4),
         ("saddle", "converged", 1e-7),
     ]:

@@ -1,5 +1,6 @@
 """The rule for success of p2popt-verdict(7), in C, in Python and in the command."""
 
+import dataclasses
 import json
 import os
 import re
@@ -11,7 +12,8 @@ import pytest
 from test_same_as_c import in_c, in_python
 
 import p2popt
-from p2popt._library import lib, text
+import p2popt.verdict
+from p2popt._library import ffi, lib, text
 
 pytestmark = pytest.mark.filterwarnings("ignore::RuntimeWarning")
 
@@ -70,12 +72,12 @@ def test_all_interfaces_follow_the_table_of_endings(ending, outcome, success, ch
     if outcome == "stationary":
         rows[..., 2] = rows[..., 0] + rows[..., 1]
     _, _, raw = in_c(regression(rows, batch=settings.get("batch")), **settings)
-    line = lib.p2p_verdict_text(raw)
     result = in_python(regression(rows, batch=settings.get("batch")), **settings)
     status, written, summary = in_command(tmp_path, rows, optimum="none", **settings)
     assert [text(lib.p2p_outcome_name(raw.outcome)), result.verdict.outcome, written["outcome"]] == [outcome] * 3
-    assert [lib.p2p_verdict_is_success(raw, 0), result.success, 1 - status] == [success == "yes"] * 3
-    for message in text(line.s), result.message, summary:
+    assert [raw.success, result.success, written["success"], 1 - status] == [success == "yes"] * 4
+    assert [reason != "none" for reason in (result.verdict.reason, written["reason"])] == [success == "no"] * 2
+    for message in text(raw.message), result.message, summary:
         assert ("not checked" in message) == (checked == "no"), message
         assert ("set the tolerance to 0" in message) == (checked == success == "no"), message
 
@@ -95,6 +97,7 @@ def test_the_pooled_optimum_counts_as_a_check(settings, status, tmp_path):
     """
     found, verdict, summary = in_command(tmp_path, **settings)
     assert (found, verdict["measure"]) == (status, "pooled") and "not checked" not in summary
+    assert verdict["reason"] == ("refuted" if status else "none")
 
 
 @pytest.mark.parametrize(
@@ -113,6 +116,67 @@ def test_a_poor_fit_to_raw_columns_is_no_success(settings):
     best = np.linalg.lstsq(rows.reshape(-1, 3), labels.ravel(), rcond=None)[1][0] / labels.size / 2
     result = in_python(regression(rows, labels), **{"rounds": 300, **settings})
     assert result.success == (result.fun < 1.5 * best)
+
+
+def test_the_members_have_the_same_names_in_c_json_and_python(tmp_path):
+    def in_struct(name, *others):
+        return [member for member, _ in ffi.typeof(name).fields if member not in ("size", *others)]
+
+    def in_class(cls):
+        return [field.name for field in dataclasses.fields(cls)]
+
+    written = in_command(tmp_path)[1]
+    assert in_struct("p2p_verdict") + ["diagnostics"] == list(written) == in_class(p2popt.Verdict)
+    members = in_struct("p2p_diagnostics", "capacity", "suspect_count")
+    assert members == list(written["diagnostics"]) == in_class(p2popt.verdict.Diagnostics)
+
+
+def stop(_x):
+    raise StopIteration
+
+
+def kinked():
+    return [(None, lambda x, a=a, y=y: a.T @ np.sign(a @ x - y)) for a, y in zip(ROWS, LABELS)]
+
+
+# The reasons "error", "missing-nodes" and "refuted" need other calls, and have their own tests.
+REASONS = {
+    "unbounded": (lambda: [(np.sum, np.ones_like)] * 2, {}),
+    "no-improvement": (lambda: regression(batch=16), ENDINGS["training run whose loss rose"]),
+    "badly-scaled": (lambda: regression(ROWS * [1, 1, 1e-4], batch=16), dict(batch=16, rounds=100)),
+    "not-certified": (regression, dict(max_byzantine=1, tolerance=1e-9, rounds=50)),
+    "precision": (regression, dict(tolerance=1e-30, rounds=400)),
+    "stalled": (kinked, dict(rounds=2000)),
+    "stopped": (regression, dict(callback=stop)),
+    "not-checked": (regression, ENDINGS["inexact method, no tolerance set"]),
+    "round-limit": (regression, dict(method="dgd:step=0.001", tolerance=1e-6, rounds=40)),
+}
+
+
+@pytest.mark.parametrize("reason", REASONS)
+def test_a_failure_has_its_reason(reason):
+    make, settings = REASONS[reason]
+    verdict = in_python(make(), **settings).verdict
+    assert (verdict.success, verdict.outcome, verdict.reason) == (False, "not converged", reason), verdict.message
+
+
+def test_a_node_that_leaves_is_missing_from_the_result():
+    def work(swarm, rank):
+        x, g = np.zeros(1), np.zeros(1)
+        with p2popt.Node(swarm, x, g) as node:
+            while node.next() and (rank < 2 or node.round < 2):
+                assert (node.verdict.outcome, node.verdict.reason, node.verdict.message) == ("none", "none", "")
+                g[:] = x - rank
+        return node.verdict
+
+    verdict = p2popt.simulate(3, topology="complete", return_timeout=1).run(work)[0]
+    assert (verdict.success, verdict.outcome, verdict.reason, verdict.missing) == (
+        False,
+        "partial",
+        "missing-nodes",
+        1,
+    )
+    assert verdict.diagnostics.participation == ("included", "included", "missing")
 
 
 def test_tol_0_is_refused():

@@ -32,7 +32,7 @@ def minimize(pair, units=1.0, x0=np.zeros(DIM), nodes=NODES, **settings):
         warnings.simplefilter("always")
         result = p2popt.minimize([node(i) for i in range(nodes)], x0 * units, jac=True, **{"rounds": 150, **settings})
     has_warned = any(str(warning.message).startswith(WARNING) for warning in caught)
-    assert result.verdict.has_wrong_gradient == result.message.startswith(WARNING) == has_warned
+    assert result.verdict.diagnostics.wrong_gradient == result.message.startswith(WARNING) == has_warned
     return result
 
 
@@ -48,7 +48,7 @@ MISTAKES = {
 @pytest.mark.parametrize("units", UNITS)
 @pytest.mark.parametrize("mistake", MISTAKES)
 def test_a_mistake_is_reported_in_any_units(mistake, units):
-    assert minimize(MISTAKES[mistake], units, rounds=100).verdict.has_wrong_gradient
+    assert minimize(MISTAKES[mistake], units, rounds=100).verdict.diagnostics.wrong_gradient
 
 
 @pytest.mark.parametrize("units", UNITS[:3])
@@ -57,7 +57,7 @@ def test_a_forgotten_entry_is_reported_although_it_stays_at_0(units):
         r = x - 2 - B[i, :DIM] / 2
         return r @ r / 2, np.r_[r[:-1], 0]
 
-    assert minimize(pair, units).verdict.has_wrong_gradient
+    assert minimize(pair, units).verdict.diagnostics.wrong_gradient
 
 
 @pytest.mark.parametrize(
@@ -66,7 +66,7 @@ def test_a_forgotten_entry_is_reported_although_it_stays_at_0(units):
 )
 def test_a_mistake_is_reported_in_other_kinds_of_run(settings):
     doubled = changed(lambda i, x, g: 2 * g)
-    assert minimize(lambda i, x: doubled(i % NODES, x), nodes=4, **settings).verdict.has_wrong_gradient
+    assert minimize(lambda i, x: doubled(i % NODES, x), nodes=4, **settings).verdict.diagnostics.wrong_gradient
 
 
 def test_the_warning_is_logged_and_leaves_the_result_unchanged(caplog):
@@ -79,8 +79,8 @@ def test_the_warning_is_logged_and_leaves_the_result_unchanged(caplog):
 
 def test_constraints_are_no_obstacle():
     constraint = pytest.importorskip("scipy.optimize").LinearConstraint(np.ones((1, DIM)), 1, 1)
-    assert minimize(changed(lambda i, x, g: 2 * g), constraints=constraint).verdict.has_wrong_gradient
-    assert not minimize(ridge, constraints=constraint).verdict.has_wrong_gradient
+    assert minimize(changed(lambda i, x, g: 2 * g), constraints=constraint).verdict.diagnostics.wrong_gradient
+    assert not minimize(ridge, constraints=constraint).verdict.diagnostics.wrong_gradient
 
 
 @pytest.mark.filterwarnings("ignore::RuntimeWarning")
@@ -147,8 +147,8 @@ def periodic(i, x):
 )
 def test_an_imperfect_objective_raises_no_warning(pair, nodes, units):
     result = minimize(pair, units, nodes=nodes)
-    assert not result.verdict.has_wrong_gradient
-    assert not minimize(pair, units, result.x / units, nodes, rounds=20).verdict.has_wrong_gradient
+    assert not result.verdict.diagnostics.wrong_gradient
+    assert not minimize(pair, units, result.x / units, nodes, rounds=20).verdict.diagnostics.wrong_gradient
 
 
 def test_the_comparison_costs_two_gradients():

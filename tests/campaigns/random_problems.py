@@ -20,7 +20,7 @@ SLOPES = {
     "quartic": lambda u: u**3,
 }
 TOPOLOGIES = ["ring", "ring", "path", "star", "complete", "exponential"]
-OUTCOMES = ["unchecked", "approximate", "converged", "stationary", "not converged", "partial"]
+OUTCOMES = ["none", "converged", "stationary", "approximate", "unchecked", "partial", "not converged"]
 RESIDUAL = 2  # P2P_MEASURE_RESIDUAL
 SMALL_ERROR, LARGE_ERROR = 1e-5, 1e-3
 
@@ -186,7 +186,9 @@ def judge(problem, ends):
     residual = min(1, problem.backward_error(z)) if is_game else problem.residual(z, tolerance)
     error = np.linalg.norm(z - problem.solution) / np.linalg.norm(problem.solution)
     details = f"{rounds:.0f} rounds, residual {reported:.3g}, by numpy {residual:.3g}, error {error:.3g}"
-    if outcome not in OUTCOMES[2:5] or (outcome != "not converged" and not reported <= tolerance):
+    if outcome not in ("converged", "stationary", "not converged") or (
+        outcome != "not converged" and not reported <= tolerance
+    ):
         return f"! {outcome}", details
     if measure != RESIDUAL:
         return ("! falsely converged" if outcome == "converged" and error > SMALL_ERROR else outcome), details

@@ -116,16 +116,19 @@ def judge(problem, summary, x):
     if x is None:
         return "! failed", summary.get("error")
     gap, verdict = problem.gap(x.ravel()), summary["verdict"]
-    details = f"{summary['rounds']} rounds, {verdict['measure']} {verdict['figure']}, f - f* by numpy {gap:.3g}"
+    details = f"{summary['rounds']} rounds, {verdict['measure']} {verdict['optimality']}, f - f* by numpy {gap:.3g}"
     noise = 1e-17 * (abs(float(problem.value(problem.optimum))) + problem.first_gap)
     if not gap <= problem.first_gap + noise:
         return "! diverged", details
     if not has_reached(summary):
         return "not converged", details
-    if verdict["figure"] is None:
+    if verdict["optimality"] is None:
         return "! converged without an optimality measure", details
-    limit = verdict["figure"] if verdict["measure"] == "bound" else 1e-4 * problem.first_gap
-    return "converged" if gap <= limit + noise and verdict["figure"] <= verdict["tolerance"] else "! wrong", details
+    limit = verdict["optimality"] if verdict["measure"] == "suboptimality-bound" else 1e-4 * problem.first_gap
+    return (
+        "converged" if gap <= limit + noise and verdict["optimality"] <= verdict["tolerance"] else "! wrong",
+        details,
+    )
 
 
 def losses(problem, seed, ours, rival):

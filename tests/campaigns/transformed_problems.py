@@ -136,8 +136,8 @@ class Case:
         else:
             result = p2popt.minimize(None, start, jac=parts, **settings)
         self.rounds = result.verdict.rounds
-        self.has_newton_restart = result.verdict.has_newton_restart
-        self.has_lbfgs_restart = result.verdict.has_lbfgs_restart
+        self.has_newton_restart = result.verdict.diagnostics.newton_restart
+        self.has_lbfgs_restart = result.verdict.diagnostics.lbfgs_restart
         return result.x.astype(float), result.verdict.outcome
 
 
@@ -420,7 +420,7 @@ def minibatch_fit(case):
     parts = [functools.partial(gradient, rows) for rows in sites]
     result = p2popt.minimize(None, start, jac=parts, batch=batch, rounds=ROUNDS // 2, dtype=case.precision)
     case.accuracy = 0.05  # sampling noise leaves up to 0.03 even on well-scaled columns
-    # A success of SGD is only "approximate", but a wrong one must fail the test.
+    # A success of SGD is "unchecked", but a wrong one must fail the test.
     return "converged" if result.success else "not converged", (loss(A @ result.x, y).mean() - best) / (
         constant - best
     )
@@ -466,7 +466,7 @@ LARGE_BORDERLINE_FAMILIES = [
     (near_limits(written_model, 1024, 2048), ["ranks", "shift", "scale", "f32", "difference"]),
 ]
 DEFECTS = ("wrongly converged", "refused")  # the classes of results that fail the test
-SUCCESSES = "converged", "stationary", "approximate"
+SUCCESSES = "converged", "stationary", "approximate", "unchecked"
 
 
 def family_of(seed):

@@ -105,7 +105,7 @@ adam() {
         "$BUILDDIR/adam" parabolas/swarm.yaml parabolas/node-$i.cert_secret >>adam.out &
     done
     wait
-    is "$(grep -c '^x = 7\.[45].*, approximate: the accuracy was not checked$' adam.out)" 4 results && is "$(sort -u adam.out | wc -l)" 1 models
+    is "$(grep -c '^x = 7\.[45].*, unchecked: the accuracy was not checked$' adam.out)" 4 results && is "$(sort -u adam.out | wc -l)" 1 models
 }
 check "adam.c finds the optimum on non-IID data with a custom optimiser" adam
 

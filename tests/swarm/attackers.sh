@@ -100,7 +100,7 @@ fits_raw_tables_on_a_torus() {
     for rank in $honest; do
         ends "$(pid_of "$rank")" 120
         is "$status" 0 "status of node $rank" || { tail -n 30 "torus/$rank.log"; return 1; }
-        said "torus/$rank/model.json" '"proof": "given"' && cmp torus/0/node-0.npy "torus/$rank/node-$rank.npy" || return 1
+        said "torus/$rank/model.json" '"certificate": "valid"' && cmp torus/0/node-0.npy "torus/$rank/node-$rank.npy" || return 1
     done
     ends "$attacker" 120
     started=$silent

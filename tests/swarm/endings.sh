@@ -106,7 +106,7 @@ stopped() {
 check "a stop before the tolerance auto keeps the model, and has status 1" stopped 1 "not converged" --tolerance auto
 check "so has a stop before a given tolerance" stopped 1 "not converged" --tolerance 1e-9
 check "a run without a tolerance misses none" stopped 0 unchecked
-check "nor does a run with minibatches" stopped 0 approximate --tolerance auto --data sample:heart --problem logistic --batch 4
+check "nor does a run with minibatches" stopped 0 unchecked --tolerance auto --data sample:heart --problem logistic --batch 4
 
 # The iterates of SGD differ in every round, so the files are equal only if they hold the average.
 stopped_training() {
@@ -154,9 +154,9 @@ service_fails() {
     local_swarm failing --nodes 1 --rounds unlimited --method dgd:step=1e6 || return 1
     timeout 60 "$P2POPT" node --swarm swarm.yaml --key node-0.cert --json >node.json
     is $? 1 status || return 1
-    said node.json '"outcome": "not converged"' '"success": false'
+    said node.json '"outcome": "none"' '"reason": "error"' '"success": false'
 }
-check "in continuous mode, a node that fails reports that it has not converged" service_fails
+check "in continuous mode, a node that fails reports an error" service_fails
 
 # run_stopped SIGNAL OPTION...
 run_stopped() {
@@ -169,7 +169,7 @@ run_stopped() {
     ends $pid 60
     is "$status" 1 status || return 1
     is "$(json end <"run-$signal/model.json")" stopped end || return 1
-    said run.json '"outcome": "not converged"' '"still_moves": false' '"has_ray": false' '"growing": []'
+    said run.json '"outcome": "not converged"' '"reason": "stopped"' '"trend": "none"' '"suspect_entries": []'
 }
 check "Ctrl-C ends p2popt run with status 1 before its tolerance" run_stopped INT --nodes 3 --method cold:step=1e-7 --transport ipc
 check "so does SIGTERM before a robust model has settled" run_stopped TERM --nodes 4 --topology complete --transport sim \

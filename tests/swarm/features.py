@@ -24,7 +24,7 @@ PROBLEMS = {
     "SGD": "--data sample:heart --batch 8",
     VI: "--problem quadratic-game",
 }
-ENTRIES = {"converged": "C", "approximate": "A"}
+ENTRIES = {"converged": "C", "approximate": "A", "unchecked": "A"}
 # Limits on the true error, from a central solver. For sample:heart, it is 0.34 at the initial point.
 MAX_ERROR = {"C": 1e-5, "A": 0.05}
 
@@ -49,7 +49,7 @@ def simulate(options, transport="sim"):
 
 def entry_of_verdict(problem, verdict):
     entry = ENTRIES[verdict["outcome"]]
-    assert entry != "C" or verdict["measure"] == ("residual" if problem == VI else "bound")
+    assert entry != "C" or verdict["measure"] == ("residual" if problem == VI else "suboptimality-bound")
     return entry
 
 
@@ -61,7 +61,7 @@ def entry_of(problem, result):
 
 
 def has_newton_restart(result):
-    return result["verdict"].get("has_newton_restart", False)
+    return result["verdict"]["diagnostics"]["newton_restart"]
 
 
 def compression(problem):
@@ -123,7 +123,7 @@ def defended(problem, options, nodes):
         return "U" if result["status"] == USAGE_ERROR and "complete" in result["error"] else entry_of(problem, result)
     results = [simulate(f"{options} --problem {model}") for model in ("logistic", "lasso")]
     for result in results:
-        assert result["verdict"]["measure"] == "error-bound" and result["consensus_distance"] < ROUNDING
+        assert result["verdict"]["measure"] == "excess-loss-bound" and result["consensus_distance"] < ROUNDING
     (entry,) = {entry_of(problem, result) for result in results}
     return entry
 
@@ -140,7 +140,7 @@ def byzantine_peers(problem):
     sparse = f"{complete} --nodes {TORUS_NODES} --topology torus --rounds 300"
     assert "static undirected graph" in simulate(f"{complete} --topology matchings:ring")["error"]
     if problem == "minimisation":
-        assert simulate(f"{sparse} --second-order no")["verdict"]["proof"] == "no-hessians"
+        assert simulate(f"{sparse} --second-order no")["verdict"]["diagnostics"]["certificate"] == "no-hessians"
         assert "needs 3 disjoint paths" in simulate(f"{complete} --topology ring")["error"]
     return f"{defended(problem, complete, NODES)}/{defended(problem, sparse, TORUS_NODES)}"
 

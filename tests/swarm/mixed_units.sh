@@ -10,7 +10,7 @@ fi
 run() { "$P2POPT" run --transport sim --quiet --json --force "$@" >run.json; }
 # near VALUE EXPECTED TOLERANCE: the tolerance is relative.
 near() { awk -v a="$1" -v b="$2" -v t="$3" 'BEGIN { print a, b; exit !(a != "" && (a / b - 1) ^ 2 < t ^ 2) }'; }
-converges_to() { said run.json '"outcome": "converged"' '"measure": "bound"' && near "$(json objective <run.json)" "$@"; }
+converges_to() { said run.json '"outcome": "converged"' '"measure": "suboptimality-bound"' && near "$(json objective <run.json)" "$@"; }
 entries() { tail -c +129 "$1" | od -An -v -w8 -t f8; }
 
 # ---- sparse words, and three numbers. The minimum is that of `liblinear-train -s 0 -c 1 -e 1e-10`.
@@ -206,7 +206,7 @@ done
 no_false_success() {
     run --nodes 2 --data csv:label=y:longley.csv --problem ridge:lambda=0.001,intercept=no --optimum none --dtype f32 \
         --method newton-tracking
-    said run.json '"outcome": "not converged"' '"measure": "bound"'
+    said run.json '"outcome": "not converged"' '"measure": "suboptimality-bound"'
 }
 check "a bound that stalls far above the rounding error of f is no success" no_false_success
 plan

@@ -185,7 +185,7 @@ drops_categories() {
     said 0.out 'caveat: column "sex": the model and its error bound ignore "other", "unsaid"' || return 1
     is "$(json dropped_categories <0/out/model.json | tr -d ' \n')" '[{"name":"sex","levels":["other","unsaid"]}]' dropped || return 1
     json verdict <0/out/model.json >verdict || return 1
-    said verdict '"covered"' '"error-' || return 1
+    said verdict '"included"' '"excess-loss-' || return 1
     ! grep -e 'dropped_categories' -e 'bound ignore' 1.out 1/out/model.json || return 1
     ! grep 'missing values\? .* imputed' ?.out ?/out/model.json
 }

@@ -56,6 +56,8 @@ plot    round validation_value
 note    The value is low.' 'measure value objective when optimality <= 1
 plot    round validation_loss
 note    The value is low.'
+check "a verdict" becomes a.c 'puts(p2p_verdict_text(&v).s); return p2p_verdict_is_success(&v, 0) + P2P_PROOF_GIVEN;' \
+    'puts(v.message); return v.success + P2P_CERTIFICATE_VALID;'
 check "a JSON field is listed" lists a.sh 'jq .reached model.json' 'a.sh:1: if this is a JSON field of p2popt, write verdict.success'
 check "a removed option is listed" lists a.sh 'p2popt node --delimiter tab' 'a.sh:1: if this is an option of p2popt node'
 check "so is a doubtful setting" lists a.py 'dict(seats=4)' 'a.py:1: if seats is a swarm setting here, write max_nodes'

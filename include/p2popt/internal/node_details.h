@@ -174,6 +174,12 @@ P2P_API int p2p_monitor_has_result(const p2p_monitor *self, size_t rank, p2p_abs
 /** Return 1 if the data of site `rank` are missing from the result. Nodes that the monitor ignores always give 0. */
 P2P_API int p2p_monitor_lacks(const p2p_monitor *self, size_t rank);
 
+/**
+ * Return 1 if the node knows that site `rank` is unreachable, or has lost the edge to it within the grace period.
+ * This function is thread-safe.
+ */
+P2P_API int p2p_node_misses(p2p_node *self, size_t rank);
+
 /** The state of a site as seen by another node. */
 typedef enum {
     P2P_SITE_UNKNOWN, /* nothing has been heard from it */

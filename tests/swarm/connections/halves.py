@@ -34,4 +34,5 @@ finally:
 print(results)
 assert [node.returncode for node in nodes] == NODES * [1]
 assert all(result["end"] == "tolerance" and result["verdict"]["outcome"] == "partial" for result in results)
-assert [result["verdict"]["missing"] for result in results] == [[2, 3], [2, 3], [0, 1], [0, 1]]
+lower, upper = ["included"] * 2 + ["missing"] * 2, ["missing"] * 2 + ["included"] * 2
+assert [result["verdict"]["diagnostics"]["participation"] for result in results] == [lower, lower, upper, upper]

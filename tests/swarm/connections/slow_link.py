@@ -85,6 +85,6 @@ finally:
         node.kill()
     print(*map(log, range(NODES)), sep="\n")
 (model,) = {(folder / f"{rank}/model.json").read_text() for rank in range(NODES)}
-assert '"outcome": "converged"' in model and '"had_standby": true' in model
+assert '"outcome": "converged"' in model and '"timing_dependent": true' in model
 assert all(re.search(r"Standby +slow link between .*site2.*site3.*round trip", log(rank)) for rank in range(NODES))
 assert "is up from round" in log(2) if cuts else "is absent" not in log(2)
