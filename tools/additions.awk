@@ -1,6 +1,6 @@
 # awk -f additions.awk OLD NEW: fails unless NEW only adds to OLD. Both come from `describe` in tools/abi.
 #
-# Each line becomes a fact, such as "p2p_verdict.figure at byte 16", with a value, such as its type. NEW must have each
+# Each line becomes a fact, such as "p2p_verdict.success at byte 8", with a value, such as its type. NEW must have each
 # fact of OLD with the same value. A struct may grow only if it begins with the member `size`.
 
 function attribute(name) {

@@ -105,8 +105,8 @@ typedef struct {
     p2p_progress_fn *on_progress;
     /**
      * A flag that a signal handler or another thread can set to 1 to cancel the call, even while it is waiting for
-     * neighbours. The call then returns P2P_EUSER, unless the run has already finished. The other nodes of a real
-     * swarm wait for this one to return, as after a crash.
+     * neighbours. The call then returns P2P_ECANCELED, unless the run has already finished. The other nodes of a
+     * real swarm wait for this one to return, as after a crash.
      */
     const volatile int *cancel;
     p2p_diagnostics *diagnostics; /* if not NULL, it is filled in together with the verdict */
@@ -128,7 +128,7 @@ typedef struct {
  *     initial point, a setting, a file or a `size` member is invalid; P2P_ENOTSUP if the settings cannot be combined;
  *     P2P_EIO if a file cannot be read or the address is in use; P2P_EREFUSED if the key is not accepted, a neighbour
  *     has a different problem, or the swarm was stopped before its first round; P2P_ETIMEDOUT if neighbours did not
- *     connect or have all failed; P2P_EDIVERGED; P2P_EUSER if cancelled; P2P_ENOMEM; or the error of a callback.
+ *     connect or have all failed; P2P_EDIVERGED; P2P_ECANCELED; P2P_ENOMEM; or the error of a callback.
  */
 P2P_API p2p_status p2p_solve(const p2p_solve_config *problem, const char *swarm_file, const char *key_file, double *x,
                              p2p_verdict *verdict);

@@ -157,7 +157,7 @@ def test_a_service_follows_an_objective_that_changes_in_each_round():
             return float(x[0]), node.verdict.measure
 
     with p2popt.simulate(4, rounds="unlimited", compute="1s") as sim:
-        assert sim.run(sensor)[0] == (pytest.approx(6.5, abs=0.05), None)
+        assert sim.run(sensor)[0] == (pytest.approx(6.5, abs=0.05), "none")
 
 
 def test_a_service_starts_again_from_its_state_folder(tmp_path):

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import numpy as np
 import pytest
-from test_same_as_c import in_c, in_python
+from test_same_as_c import in_c, in_python, noisy
 
 import p2popt
 import p2popt.verdict
@@ -145,7 +145,7 @@ REASONS = {
     "no-improvement": (lambda: regression(batch=16), ENDINGS["training run whose loss rose"]),
     "badly-scaled": (lambda: regression(ROWS * [1, 1, 1e-4], batch=16), dict(batch=16, rounds=100)),
     "not-certified": (regression, dict(max_byzantine=1, tolerance=1e-9, rounds=50)),
-    "precision": (regression, dict(tolerance=1e-30, rounds=400)),
+    "precision": (noisy, dict(batch=0, strong_convexity=0.1, tolerance=1e-13)),
     "stalled": (kinked, dict(rounds=2000)),
     "stopped": (regression, dict(callback=stop)),
     "not-checked": (regression, ENDINGS["inexact method, no tolerance set"]),
@@ -167,7 +167,7 @@ def test_a_node_that_leaves_is_missing_from_the_result():
             while node.next() and (rank < 2 or node.round < 2):
                 assert (node.verdict.outcome, node.verdict.reason, node.verdict.message) == ("none", "none", "")
                 g[:] = x - rank
-        return node.verdict
+            return node.verdict
 
     verdict = p2popt.simulate(3, topology="complete", return_timeout=1).run(work)[0]
     assert (verdict.success, verdict.outcome, verdict.reason, verdict.missing) == (

@@ -34,7 +34,7 @@ typedef struct {
     size_t first_version; /* of the edited table, when the node started */
     int has_begun, has_rounds;
     p2p_report last;
-    p2p_verdict verdict; /* of `last` */
+    p2p_reported_verdict verdict; /* of `last` */
     last_model model;
     failed_sites failed;
 } site;
@@ -111,10 +111,8 @@ on_report(void *user, const p2p_report *report)
 {
     site *s = user;
 
-    s->verdict = *report->verdict;
     s->last = *report;
-    s->last.verdict = &s->verdict;
-    s->last.diagnostics = NULL;
+    p2p_report_set_verdict(&s->last, &s->verdict, p2p_report_record(report));
     failed_sites_take(&s->failed, report);
 }
 
@@ -153,7 +151,7 @@ start(scenario *self, site *s)
     s->start_at = INFINITY;
     s->first_version = self->versions - 1 - (self->cluster.node[self->editor] != NULL && self->versions > 1);
     s->has_begun = s->has_rounds = 0;
-    s->last = (p2p_report){ .verdict = &s->verdict };
+    s->last = (p2p_report){ .verdict = &s->verdict.verdict };
     if (s->disturbed && !isfinite(s->signal_at) && below(&self->random, 1) < 0.3)
         remove_checkpoints(s);
     cluster_log(&self->cluster, s->rank, "start");
