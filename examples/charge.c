@@ -68,7 +68,7 @@ run(p2p_node *node)
         if (event.kind == P2P_EVENT_WAIT)
             poll(&network, 1, event.wait);
     if (event.end == P2P_END_FAILED)
-        return p2p_fail(event.error.status, "%s", event.error.text);
+        return p2p_fail(event.status, "%s", event.message);
     if (event.end != P2P_END_TOLERANCE)
         return p2p_fail(P2P_EUSER, "no plan after %u rounds", (unsigned)event.round);
     for (size_t k = 0; k < HOURS; k++)

@@ -37,7 +37,7 @@ train(double x[DIM])
     check(p2p_swarm_set(config.swarm, "data", rows));
     for (size_t i = 0; i < NODES; i++)
         check(p2p_swarm_add(config.swarm, NULL, NULL));
-    check(p2p_swarm_run(&config, "sim", NULL, NULL, NULL));
+    check(p2p_swarm_run(&config, "sim", NULL, NULL));
     p2p_swarm_destroy(&config.swarm);
 }
 

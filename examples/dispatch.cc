@@ -102,8 +102,11 @@ main()
     check(p2p_swarm_set(swarm, "rounds", std::to_string(std::size(forecast) * rounds_per_period).c_str()));
     check(p2p_swarm_set(swarm, "tolerance", "0")); // the demand changes, so convergence must not end the run
     for (size_t i = 0; i < areas.size(); i++) {
+        p2p_peer peer;
+
         check(p2p_identity_new(&identities[i]));
-        check(p2p_swarm_add_identity(swarm, (socket + std::to_string(i)).c_str(), &identities[i]));
+        check(p2p_identity_peer(&identities[i], nullptr, (socket + std::to_string(i)).c_str(), &peer));
+        check(p2p_swarm_add_peer(swarm, &peer));
     }
     check(p2p_swarm_topology(swarm, &graph));
     for (size_t i = 0; i < areas.size(); i++)

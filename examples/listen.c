@@ -63,9 +63,9 @@ main(int argc, char **argv)
         errx(1, "%s", p2p_last_error());
     p2p_identity_clear(&key);
     run(node, &event);
+    if (event.end == P2P_END_FAILED)
+        warnx("%s", event.message);
     p2p_node_destroy(&node);
     p2p_swarm_destroy(&config.swarm);
-    if (event.end == P2P_END_FAILED)
-        errx(1, "%s", event.error.text);
-    return 0;
+    return event.end == P2P_END_FAILED;
 }

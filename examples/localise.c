@@ -89,7 +89,7 @@ report(void *user, const p2p_report *r)
         return;
     memcpy(robots[r->rank].found, r->x.data, sizeof robots->found);
     if (converged++ == 0)
-        fprintf(stderr, "%u rounds, %.1f kB of payload\n", (unsigned)r->round, (double)r->bits_sent / 8000);
+        fprintf(stderr, "%u rounds, %.1f kB of payload\n", (unsigned)r->round, r->statistics->bits_sent / 8000.0);
 }
 
 /* The method (admm), the compressor and the tolerance keep their defaults. */
@@ -117,7 +117,7 @@ main(void)
     p2p_status st = describe(&config.swarm);
 
     if (st == P2P_OK)
-        st = p2p_swarm_run(&config, "sim", NULL, problem_of, NULL);
+        st = p2p_swarm_run(&config, "sim", problem_of, NULL);
     if (st == P2P_OK && converged < ROBOTS)
         st = p2p_fail(P2P_EUSER, "the robots have not converged");
     for (size_t i = 0; i < ROBOTS && st == P2P_OK; i++)

@@ -118,7 +118,7 @@ main(void)
             st = p2p_swarm_add(swarm, NULL, NULL);
     config.swarm = swarm;
     if (st == P2P_OK)
-        st = p2p_swarm_run(&config, "sim", NULL, problem_of, NULL);
+        st = p2p_swarm_run(&config, "sim", problem_of, NULL);
     if (st != P2P_OK)
         fprintf(stderr, "network: %s\n", p2p_last_error());
     p2p_swarm_destroy(&swarm);

@@ -111,7 +111,7 @@ measure_with(const char *rule)
             st = p2p_swarm_add(swarm, NULL, NULL);
     config.swarm = swarm;
     if (st == P2P_OK)
-        st = p2p_swarm_run(&config, "inproc", NULL, problem_of, NULL);
+        st = p2p_swarm_run(&config, "inproc", problem_of, NULL);
     p2p_swarm_destroy(&swarm);
     return st;
 }

@@ -122,8 +122,8 @@ main(void)
         continue;
     for (int i = 0; i < SENSORS; i++) {
         if (sensors[i].event.end == P2P_END_FAILED) {
-            fprintf(stderr, "sensors: %s\n", sensors[i].event.error.text);
-            st = sensors[i].event.error.status;
+            fprintf(stderr, "sensors: %s\n", sensors[i].event.message);
+            st = sensors[i].event.status;
         }
         p2p_node_destroy(&sensors[i].node);
         p2p_problem_destroy(&sensors[i].problem);

@@ -39,7 +39,7 @@ on_report(void *user, const p2p_report *report)
     if (report->end != P2P_END_TOLERANCE)
         return;
     r->rounds = fmax(r->rounds, report->round);
-    r->bytes = fmax(r->bytes, (double)report->bytes_sent);
+    r->bytes = fmax(r->bytes, (double)report->statistics->bytes_sent);
     r->reached++;
 }
 

@@ -96,8 +96,8 @@ report(void *user, const p2p_report *r)
 
         self->error[at] += away * away;
     }
-    self->bits[at] += (double)r->bits_sent;
-    self->vectors[at] += (double)r->vectors_sent;
+    self->bits[at] += (double)r->statistics->bits_sent;
+    self->vectors[at] += (double)r->statistics->vectors_sent;
     if (++self->told[at] < NODES || self->rounds > 0 || !(sqrt(self->error[at] / NODES) <= goal * self->of->norm))
         return;
     self->rounds = r->round;
@@ -133,7 +133,7 @@ simulate(run *self, const pair *p)
 
     snprintf(method, sizeof method, "%s:step=%.17g,%s", p->method, p->step / self->of->smoothness, p->more);
     if ((st = p2p_swarm_new(&config.swarm)) == P2P_OK && (st = set_up(config.swarm, method, p->compressor)) == P2P_OK)
-        st = p2p_swarm_run(&config, "sim", NULL, problem_of, &self->stop);
+        st = p2p_swarm_run(&config, "sim", problem_of, &self->stop);
     if (st != P2P_OK && st != P2P_EDIVERGED)
         bench_fail(method, p2p_last_error());
     p2p_swarm_destroy(&config.swarm);

@@ -8,7 +8,7 @@
 #include "../harness/bench.h"
 
 #include <arpa/inet.h>
-#include <p2popt.h>
+#include <p2popt/internal/all.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -74,9 +74,8 @@ run_node(p2p_node_config config, task *t)
     p2p_random_normal(&random, PERIOD, normal);
     p2p_vec_convert((p2p_vec){ t->centre, PERIOD, P2P_F32 }, (p2p_view){ normal, PERIOD, P2P_F64 });
     config.user = t;
-    config.on_round = note_round;
     need(p2p_problem_new_custom(&config.problem, &table, t, P2P_F32));
-    need(p2p_node_new(&node, &config));
+    need(p2p_node_new_detailed(&node, &config, &(p2p_node_details){ .on_round = note_round }));
     need(p2p_node_run(node));
     printf("%.6f\n", (t->ended - t->begun) / t->rounds);
     exit(0);
@@ -97,7 +96,7 @@ add_node(p2p_swarm *swarm, p2p_identity *identity)
         need(p2p_fail(P2P_EIO, "no port is free"));
     snprintf(endpoint, sizeof endpoint, "tcp://127.0.0.%u:%u", host, ntohs(address.sin_port));
     need(p2p_identity_new(identity));
-    need(p2p_swarm_add_identity(swarm, endpoint, identity));
+    need(p2p_swarm_add_key_pair(swarm, endpoint, identity));
     return fd;
 }
 

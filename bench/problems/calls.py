@@ -136,7 +136,7 @@ def run_swarm(problem, seed):
     swarm = p2popt.Swarm(problem.nodes, seed=seed, rounds=ROUNDS, tolerance="auto")
     config = sized("p2p_node_config", swarm=swarm.handle, on_report=on_report)
     with np.errstate(all="ignore"):  # trial points may overflow
-        check(lib.p2p_swarm_run(config, f"sim:compute={GRADIENT_SECONDS}".encode(), ffi.NULL, problem_of, ffi.NULL))
+        check(lib.p2p_swarm_run(config, f"sim:compute={GRADIENT_SECONDS}".encode(), problem_of, ffi.NULL))
     del name
     return *results, max(calls)
 

@@ -249,7 +249,7 @@ solve(p2p_swarm *swarm, int argc, char **argv)
         P2P_TRY(apply_option(swarm, argv[i]));
     dtype = strcmp(p2p_swarm_get(swarm, "dtype"), "f32") == 0 ? P2P_F32 : P2P_F64;
     generate(strtol(argv[ARG_SEED], NULL, 10));
-    return p2p_swarm_run(&config, argv[ARG_TRANSPORT], NULL, problem_of, NULL);
+    return p2p_swarm_run(&config, argv[ARG_TRANSPORT], problem_of, NULL);
 }
 
 int

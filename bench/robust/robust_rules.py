@@ -118,8 +118,8 @@ def train(family, rule, table, attack, attacker):
 
     byzantine = ffi.new("char[]", f"{attack}@{attacker}".encode()) if attack else ffi.NULL
     details = ffi.new("p2p_node_details *", {"byzantine": byzantine})
-    config = sized("p2p_node_config", swarm=swarm.handle, on_report=on_report, details=details)
-    status = lib.p2p_swarm_run(config, b"sim", ffi.NULL, ffi.NULL, ffi.NULL)
+    config = sized("p2p_node_config", swarm=swarm.handle, on_report=on_report)
+    status = lib.p2p_swarm_run_detailed(config, details, b"sim", ffi.NULL, ffi.NULL)
     if status in (lib.P2P_EINVAL, lib.P2P_ENOTSUP) and not attack:
         return None
     return np.mean(models, 0) if status == lib.P2P_OK and models else np.full(COLUMNS + 1, np.inf)

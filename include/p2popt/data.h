@@ -135,7 +135,6 @@ typedef struct p2p_data_config {
     size_t size;           /* sizeof(p2p_data_config) */
     const char *limits;    /* the site's limits, such as "rows=50,sites=4", or "none"; NULL: defaults */
     int allow_disclosure;  /* 1: consent to a run that may reveal local records, as --allow-disclosure does */
-    int accept_findings;   /* ignored */
     const char *audit_log; /* optional audit log, to which the node appends what it sent, to whom and when */
     /**
      * A borrowed model from which to warm-start a built-in problem, or NULL. Features and classes are matched by

@@ -44,46 +44,43 @@ typedef struct p2p_neighbour {
     uint64_t exchanges;
 } p2p_neighbour;
 
-/** The state and statistics of a running node, as reported by p2p_node_health. */
+/** The state of a running node, as reported by p2p_node_health. It contains no pointers, so a copy stays valid. */
 typedef struct p2p_health {
-    size_t size;              /* sizeof(p2p_health), which the caller sets */
-    size_t rank, neighbours;  /* this node's rank and its number of neighbours */
+    size_t size; /* sizeof(p2p_health), which the caller sets */
+    size_t rank;
     uint32_t round;           /* number of completed rounds */
+    uint32_t objective_round; /* round of the report that supplied the objective and the scores in p2p_statistics */
     int running;              /* 1 once the node has started iterating */
     p2p_end end;              /* P2P_END_NONE until the run ends */
-    double seconds;           /* time since the node started */
-    double compute;           /* seconds spent evaluating gradients */
-    double encode;            /* seconds spent encoding */
-    double decode;            /* seconds spent decoding and updating the iterate */
-    double wait;              /* seconds spent waiting */
-    double consensus;         /* root mean square distance to the neighbours whose vectors it knows, or NaN */
-    double optimality;        /* optimality measure of the latest convergence check (see p2p_measure), or NaN */
-    double local_objective;   /* local objective from the latest report, or NaN */
-    uint32_t objective_round; /* round in which `local_objective` was computed */
-    uint64_t bits_sent;       /* payload bits, counting a message once however many nodes receive it */
-    uint64_t bytes_sent, bytes_received;                    /* total traffic, including framing and encryption */
-    uint64_t refusals;                                      /* number of rejected configurations and keys */
-    uint64_t invalid_messages;                              /* number of invalid messages from all senders */
-    uint64_t resyncs;                                       /* number of link resynchronisations */
-    double accuracy, validation_value, validation_accuracy; /* from the same report as `local_objective` */
-    double busy;                                            /* as in p2p_report */
-    uint64_t local_steps;                                   /* as in p2p_report */
-    p2p_waiting waiting;                                    /* as in p2p_report */
-    size_t reachable;      /* number of reachable nodes, including this one; 0 before the first round */
+
+    size_t neighbours; /* number of neighbours, including vacant seats */
+    size_t reachable;  /* number of reachable nodes, including this one; 0 before the first round */
+    double consensus;  /* root mean square distance to the neighbours whose vectors it knows, or NaN */
+
+    uint64_t refusals;         /* number of rejected configurations and keys */
+    uint64_t invalid_messages; /* number of invalid messages from all senders */
+    uint64_t resyncs;          /* number of link resynchronisations */
+
+    double uptime;         /* seconds since the node started, including the time taken to connect */
+    double wait;           /* seconds of `uptime` not spent on gradients, encoding or decoding */
     double check_age;      /* seconds since a convergence check last produced a measure, or NaN */
     double checkpoint_age; /* seconds since the node last wrote a checkpoint, or NaN */
     double model_age; /* in continuous mode: age in seconds of the latest converged model, across restarts, or NaN */
 } p2p_health;
 
 /**
- * Get a snapshot of a node's health. The node refreshes it about once a second, and any thread may read it.
+ * Copy a consistent snapshot of a node's health and statistics into the caller's structs. The node refreshes it about
+ * once a second, and any thread may read it.
  *
- * @param out receives the node's statistics. The caller must set out->size.
+ * @param out receives the node's state. The caller must set out->size.
+ * @param statistics receives its traffic, timing and training progress, unless it is NULL. The caller must set
+ *     statistics->size.
  * @param neighbours an array of `capacity` elements, or NULL if `capacity` is 0. The caller must set
  *     neighbours[0].size. Up to out->neighbours elements are filled in, sorted by rank.
- * @return P2P_OK; P2P_EINVAL if out->size or neighbours[0].size is invalid.
+ * @return P2P_OK; P2P_EINVAL if a `size` member is invalid.
  */
-P2P_API p2p_status p2p_node_health(p2p_node *self, p2p_health *out, p2p_neighbour *neighbours, size_t capacity);
+P2P_API p2p_status p2p_node_health(p2p_node *self, p2p_health *out, p2p_statistics *statistics,
+                                   p2p_neighbour *neighbours, size_t capacity);
 
 #ifdef __cplusplus
 }

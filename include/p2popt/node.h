@@ -46,15 +46,6 @@ typedef enum {
     P2P_END_LEFT     /* this node left, and the others continue */
 } p2p_end;
 
-/**
- * An error status and its message. The message is a copy, so later failures and other threads cannot overwrite it.
- * This struct never changes.
- */
-typedef struct {
-    p2p_status status;
-    char text[508];
-} p2p_error;
-
 /** The kinds of event that p2p_node_step reports. */
 typedef enum {
     P2P_EVENT_MORE,    /* work was done; call again immediately */
@@ -76,13 +67,15 @@ typedef struct {
      * and each layer stays valid until you submit that layer's gradient.
      */
     p2p_view x;
-    p2p_end end;     /* with P2P_EVENT_END: the reason */
-    p2p_error error; /* with P2P_END_FAILED: the error */
     /**
      * With P2P_EVENT_GRADIENT: the number of the minibatch to use. Requests with the same number must use the same
      * samples, because some methods evaluate one minibatch at several points. UINT32_MAX requests the full gradient.
      */
     uint32_t batch_index;
+    p2p_end end;       /* with P2P_EVENT_END: the reason */
+    p2p_status status; /* with P2P_END_FAILED: the error; otherwise P2P_OK */
+    /** With P2P_END_FAILED: the error message. It is never NULL, and is valid until the node is destroyed. */
+    const char *message;
 } p2p_event;
 
 /** The value of `until` in a p2p_absence for a node that has not returned. */
@@ -112,52 +105,84 @@ typedef struct {
     size_t slowest;     /* rank of the neighbour with the largest such fraction, which may itself be waiting */
 } p2p_waiting;
 
-struct p2p_report_details;
-
-/** A progress report from a node. The report and everything it points to are valid only during the callback. */
+/**
+ * The traffic, timing and training progress of a node, as found in a p2p_report or returned by p2p_node_health. It
+ * contains no pointers, so a copy stays valid.
+ */
 typedef struct {
-    size_t size; /* the library's sizeof(p2p_report) */
-    size_t rank;
-    uint32_t round;                      /* number of completed rounds */
-    p2p_view x;                          /* the current iterate */
-    uint64_t vectors_sent;               /* number of full-length vectors that `bits_sent` encodes */
-    uint64_t bits_sent;                  /* payload bits, counting a message once however many nodes receive it */
+    size_t size; /* sizeof(p2p_statistics), which the caller of p2p_node_health sets */
+
     uint64_t bytes_sent, bytes_received; /* totals over all neighbours, including framing and encryption */
-    size_t neighbours, absent; /* number of neighbours, and how many of them are neither live nor on standby */
-    double optimality;         /* optimality measure of the latest convergence check, or NaN */
-    double seconds;            /* time since round 0, which is virtual in a simulation */
-    p2p_end end;               /* P2P_END_NONE except in the final report */
-    const char *parameters;    /* the method as it runs, such as "cold:step=0.39,gossip=0.5,dual=0.5" */
-    double bits_nominal;       /* `bits_sent` by the idealised formulas used in papers */
-    uint32_t resumed;          /* round of the checkpoint from which the node resumed, or 0 */
-    /*
+    uint64_t bits_sent;                  /* payload bits, counting a message once however many nodes receive it */
+    double bits_nominal;                 /* `bits_sent` by the idealised formulas used in papers */
+    uint64_t vectors_sent;               /* number of full-length vectors that `bits_sent` encodes */
+
+    double seconds; /* time since the first round began, which is virtual in a simulation */
+    /**
      * Seconds spent on gradients, on encoding, and on decoding and updating the iterate. Under p2p_swarm_run, they
      * are NaN unless `on_health` is set.
      */
     double compute, encode, decode;
     /**
+     * The fraction of `seconds` spent on local steps or on an application-driven loop's gradients, or NaN if neither
+     * applies.
+     */
+    double busy;
+    p2p_waiting waiting;  /* time spent waiting for neighbours */
+    uint64_t local_steps; /* total since the node started; 0 without the `round-duration` setting */
+
+    double optimality; /* optimality measure of the latest convergence check (see p2p_measure), or NaN */
+    /**
      * The local objective f_i(x) plus the shared regulariser, so that its mean over the reachable nodes is their
-     * global objective. It is NaN if the problem has no value or config.report_objective is 0.
+     * global objective. It is NaN if the problem has no value or config.report_objective is 0. This member and the
+     * next three are evaluated only for a report.
      */
     double local_objective;
-    size_t included;  /* number of nodes whose data `optimality` or `objective` includes */
-    double objective; /* f(x) plus the regulariser if a convergence check ended the run, otherwise NaN */
-    /**
-     * All nodes that have been absent since this node started, sorted by rank. With P2P_END_TOLERANCE, the list comes
-     * from the final convergence check, so it names the nodes that `objective` excludes.
-     */
-    const p2p_absence *absences;
-    size_t absence_count;
-    /* This node's personalised model, shaped like x. Its `data` is NULL if the method has none. */
-    p2p_view personal;
-    double personal_value; /* f_i at `personal`, or NaN */
     /**
      * The classification accuracy of x on the local samples, from 0 to 1, or NaN without classes or
      * config.report_objective. After the final check of a minibatch run, this and the validation scores cover all
      * nodes; see p2popt-sgd(7).
      */
     double accuracy;
-    double validation_value, validation_accuracy; /* loss and accuracy on config.validation, or NaN */
+    double validation_loss, validation_accuracy; /* loss and accuracy on config.validation, or NaN */
+} p2p_statistics;
+
+/**
+ * A progress report from a node. The report and everything it points to are valid only during the callback, so copy
+ * the values that you need rather than the struct.
+ */
+typedef struct {
+    size_t size; /* the library's sizeof(p2p_report) */
+    size_t rank;
+    uint32_t round;         /* number of completed rounds */
+    uint32_t resumed;       /* round of the checkpoint from which the node resumed, or 0 */
+    p2p_end end;            /* P2P_END_NONE except in the final report */
+    const char *parameters; /* the method as it runs, such as "cold:step=0.39,gossip=0.5,dual=0.5" */
+    const p2p_statistics *statistics;
+    const p2p_verdict *verdict; /* its outcome is P2P_NO_OUTCOME, except in a final report or for `on_model` */
+    /** The evidence behind the verdict. Once there is an outcome, its arrays have an element for each rank. */
+    const p2p_diagnostics *diagnostics;
+
+    p2p_view x;       /* the current iterate */
+    double objective; /* f(x) plus the regulariser if a convergence check ended the run, otherwise NaN */
+    size_t included;  /* number of nodes whose data `objective` or statistics->optimality includes */
+    /** This node's personalised model, shaped like x. Its `data` is NULL if the method has none. */
+    p2p_view personal;
+    double personal_value; /* f_i at `personal`, or NaN */
+    /**
+     * Results of a coupled problem, whose `data` is NULL for other problems; see p2popt-coupled(7). `prices` contains
+     * one double per budget: the decrease in total cost per additional unit of that budget. Copy `warm_start` to
+     * start a later run from this solution.
+     */
+    p2p_view prices, warm_start;
+
+    size_t neighbours, absent; /* number of neighbours, and how many of them are neither live nor on standby */
+    /**
+     * All nodes that have been absent since this node started, sorted by rank. With P2P_END_TOLERANCE, the list comes
+     * from the final convergence check, so it names the nodes that `objective` excludes.
+     */
+    const p2p_absence *absences;
+    size_t absence_count;
     /**
      * Sorted ranks of nodes whose contribution is in doubt although they are not in `absences`. These are the ends of
      * broken links that may have affected the result and, with a robust aggregator, nodes that others reported as
@@ -165,26 +190,9 @@ typedef struct {
      */
     const uint32_t *unconfirmed;
     size_t unconfirmed_count;
-    /**
-     * The fraction of `seconds` spent on local steps or on an application-driven loop's gradients, or NaN if neither
-     * applies.
-     */
-    double busy;
-    uint64_t local_steps; /* total since the node started; 0 without the `round-duration` setting */
-    p2p_waiting waiting;
-    const p2p_verdict *verdict; /* its outcome is P2P_NO_OUTCOME, except in a final report or for `on_model` */
-    /** The evidence behind the verdict. Once there is an outcome, its arrays have an element for each rank. */
-    const p2p_diagnostics *diagnostics;
-    /**
-     * Results of a coupled problem, whose `data` is NULL for other problems; see p2popt-coupled(7). `prices` contains
-     * one double per budget: the decrease in total cost per additional unit of that budget. Copy `warm_start` to
-     * start a later run from this solution.
-     */
-    p2p_view prices, warm_start;
     /** In the final report: the sorted ranks of the nodes whose data the result excludes; see p2popt-faults(7). */
     const uint32_t *missing;
     size_t missing_count;
-    const struct p2p_report_details *details; /* reserved for the commands and Python */
 } p2p_report;
 
 /**
@@ -196,33 +204,17 @@ typedef struct {
  */
 typedef void p2p_report_fn(void *user, const p2p_report *report);
 
-/** Callback that runs when the node starts iterating and after each round. */
-typedef void p2p_round_fn(void *user, uint32_t round);
-
-/**
- * Callback that reports a failure during start-up. After it returns, the node spends up to 10 s trying to notify its
- * neighbours, so use it to show the error without that delay.
- */
-typedef void p2p_withdraw_fn(void *user, const char *error);
-
-/**
- * Callback that answers a query from p2popt-status(1). It runs on the node's thread, at most a few times per second.
- *
- * @return a string allocated with malloc, which the library frees, or NULL to send no reply.
- */
-typedef char *p2p_ask_fn(void *user);
-
 struct p2p_health;
 struct p2p_neighbour;
 struct p2p_data_config;
-struct p2p_node_details;
 
 /**
  * Callback that receives the health of a node and its neighbours. It runs on the node's thread about once a second,
  * before each report, and at the end of the run. The array `neighbours` has health->neighbours entries, which are
- * neighbours->size bytes apart. Both arguments are valid only during the call.
+ * neighbours->size bytes apart. The arguments are valid only during the call.
  */
-typedef void p2p_health_fn(void *user, const struct p2p_health *health, const struct p2p_neighbour *neighbours);
+typedef void p2p_health_fn(void *user, const struct p2p_health *health, const p2p_statistics *statistics,
+                           const struct p2p_neighbour *neighbours);
 
 /** Whether a node resumes from a checkpoint. */
 typedef enum {
@@ -240,54 +232,54 @@ typedef struct {
     p2p_swarm *swarm;             /* the configuration, borrowed until the node is destroyed */
     size_t rank;                  /* index of this node, from 0; see p2p_swarm_rank_of */
     const p2p_identity *identity; /* copied; must be NULL unless the `security` setting is curve */
-    p2p_problem *problem;         /* borrowed; NULL: built from the `problem` and `data` settings */
     const char *listen;           /* endpoint to bind, such as "tcp://0.0.0.0:5600"; NULL: as configured */
     int listen_fd;                /* an existing listening socket, which the node will close; 0: create one */
-    uint32_t report_every;        /* rounds between reports; 0: the `report-every` setting */
-    const char *checkpoint;       /* existing directory for checkpoints; NULL: no checkpoints */
-    /** Rounds between checkpoints. 0 means a tenth of the run but at most 1000, and UINT32_MAX only at the end. */
-    uint32_t checkpoint_every;
-    p2p_resume resume;
-    p2p_report_fn *on_report;
-    p2p_log_fn *on_log;
-    void *user;                  /* passed to every callback */
-    p2p_ask_fn *on_ask;          /* NULL: status queries get no reply */
-    int report_objective;        /* 1: reports include the objective, at the cost of a pass over the local data */
-    p2p_round_fn *on_round;      /* not supported by p2p_swarm_run */
-    size_t threads;              /* number of threads for built-in gradients and chunks; 0: the `threads` setting */
-    const p2p_loop_config *loop; /* selects an application-driven loop instead of `problem` */
     /**
      * If 1, a library thread keeps the node running between the application's calls, from the first step on.
      * Neighbours then wait for the application indefinitely. Callbacks may run on this thread and must not throw.
      */
     int background;
-    p2p_health_fn *on_health; /* also supported by p2p_swarm_run */
-    p2p_problem *validation;  /* held-out samples, used with `report_objective`; borrowed; not for p2p_swarm_run */
+    size_t threads; /* number of threads for built-in gradients and chunks; 0: the `threads` setting */
+
+    p2p_problem *problem;        /* borrowed; NULL: built from the `problem` and `data` settings */
+    const p2p_loop_config *loop; /* selects an application-driven loop instead of `problem` */
     /**
-     * In continuous mode (rounds=unlimited), receives each converged model, that is, the point of a convergence check
-     * that met the tolerance and included more than half of the members. The report's verdict contains the optimality
-     * measure and those members.
+     * Privacy options and the initial model for a run on a data set, or NULL for the defaults. The struct is declared
+     * in p2popt/tables.h, and is borrowed until the node is destroyed.
      */
-    p2p_report_fn *on_model;
+    const struct p2p_data_config *data;
+    p2p_problem *validation; /* held-out samples, used with `report_objective`; borrowed; not for p2p_swarm_run */
+
+    const char *checkpoint; /* existing directory for checkpoints; NULL: no checkpoints */
+    /** Rounds between checkpoints. 0 means a tenth of the run but at most 1000, and UINT32_MAX only at the end. */
+    uint32_t checkpoint_every;
+    p2p_resume resume;
     /**
      * An existing directory in which a continuous-mode node with convergence checks saves its problem and its latest
      * converged model; see p2popt-membership(7). It defaults to `checkpoint`. If both are NULL, the swarm starts from
      * scratch when all nodes restart. Other runs ignore this member.
      */
     const char *state_folder;
-    int allow_missing;            /* 1: in continuous mode, also accept a model that only a minority converged on */
-    p2p_withdraw_fn *on_withdraw; /* NULL: start-up errors go to `on_log` */
+    int allow_missing; /* 1: in continuous mode, also accept a model that only a minority converged on */
+
+    uint32_t report_every; /* rounds between reports; 0: the `report-every` setting */
+    int report_objective;  /* 1: reports include the objective, at the cost of a pass over the local data */
+    p2p_report_fn *on_report;
     /**
-     * Privacy options and the initial model for a run on a data set, or NULL for the defaults. The struct is declared
-     * in p2popt/tables.h, and is borrowed until the node is destroyed.
+     * In continuous mode (rounds=unlimited), receives each converged model, that is, the point of a convergence check
+     * that met the tolerance and included more than half of the members. The report's verdict contains the optimality
+     * measure and those members.
      */
-    const struct p2p_data_config *data;
-    const struct p2p_node_details *details; /* reserved for the commands and Python; leave it NULL */
+    p2p_report_fn *on_model;
+    p2p_health_fn *on_health;
+    p2p_log_fn *on_log;
+    void *user; /* passed to every callback */
 } p2p_node_config;
 
 /**
  * Create a node. This validates the configuration, reads the data, sets up the method and binds the listening socket.
- * It calls no callback, except `on_withdraw` after an error.
+ * It calls no callback except `on_log`. After an error that the neighbours cannot detect themselves, it logs the
+ * error and spends up to 10 s trying to notify them.
  *
  * If the host name of the endpoint does not resolve yet, the node keeps trying once it runs, for up to
  * `connect-timeout`; see p2popt-swarm(5).
@@ -339,7 +331,7 @@ P2P_API p2p_status p2p_node_run(p2p_node *self);
  * the call. You can switch to p2p_node_run after any number of steps.
  *
  * @param event receives the event. The caller must set event->size.
- * @return P2P_OK, even if the node has failed, which event->error reports; P2P_EINVAL if event->size is invalid.
+ * @return P2P_OK, even if the node has failed, which event->status reports; P2P_EINVAL if event->size is invalid.
  */
 P2P_API p2p_status p2p_node_step(p2p_node *self, p2p_event *event);
 
@@ -547,47 +539,23 @@ P2P_API p2p_status p2p_node_diagnostics(const p2p_node *self, p2p_diagnostics *o
  */
 P2P_API void p2p_node_destroy(p2p_node **self);
 
-/** The parameters of a simulated network. If all members but `size` are 0, the network is ideal. */
-typedef struct {
-    size_t size;      /* sizeof(p2p_sim_links) */
-    double latency;   /* one-way delay in seconds */
-    double bandwidth; /* bytes per second for each link and direction; 0: unlimited */
-    double compute;   /* seconds per gradient or operator evaluation */
-    double loss;      /* fraction of messages that never arrive */
-    int64_t churn;    /* number of seeded random faults, which kill and restart, pause or isolate a node */
-    double churn_every, churn_for; /* mean interval between faults and mean duration of a fault, in seconds */
-    double line; /* bandwidth per node in bytes per second and direction, shared by its links; 0: unlimited */
-    double cpu;  /* simulated seconds per second of measured CPU time; if positive, timing is not reproducible */
-    double slow; /* makes the last node a straggler by multiplying its `compute` and `cpu`; 0 means 1 */
-    /* The next five members apply to the link between the last node and its first neighbour. */
-    double slow_link; /* multiplies its latency and divides its bandwidth; 0 means 1 */
-    double cut;       /* time in seconds at which it starts to drop all messages; 0: never */
-    /** The duration of the outage (0: permanent) and the period with which it repeats (0: only once), in seconds. */
-    double cut_for, cut_every;
-    int64_t one_way;    /* 1: the outage drops only the messages from the last node */
-    double packet_loss; /* fraction of packets on all links that TCP must retransmit, which delays messages */
-    double node_loss;   /* the same for the links of the last node */
-    int64_t sick_root;  /* 1: `slow` and `node_loss` apply to node 0 instead of the last node */
-} p2p_sim_links;
-
 /**
  * Run a whole swarm in this process. Callbacks in `config` are never called concurrently. Each node's final report,
  * whose `end` is not P2P_END_NONE, contains its result and verdict. A run that ends before round 1 produces no
  * reports.
  *
- * @param config applies to all nodes. Its members rank, identity, problem, validation, listen, listen_fd, on_ask,
- *     on_round, loop, background and data->audit_log must be 0.
+ * @param config applies to all nodes. Its members rank, identity, problem, validation, listen, listen_fd, on_model,
+ *     loop, background and data->audit_log must be 0.
  * @param transport "sim" for a deterministic single-threaded simulation with a virtual clock, optionally with
  *     parameters as in "sim:latency=1ms,bandwidth=1Gbps,compute=10ms", or "inproc" for one thread per node. With
- *     "inproc", callbacks run on library threads and must not throw.
- * @param links the simulated network, or NULL to use the parameters in `transport`.
+ *     "inproc", callbacks run on library threads and must not throw. p2popt-run(1) lists the parameters.
  * @param problem_of creates the problem for each rank, of which the node takes ownership. If it is NULL, the
  *     `problem` and `data` settings are used.
  * @param stop an optional flag that a signal handler or another thread can set to stop the run, like p2p_node_stop.
  * @return P2P_OK if every node ended normally; P2P_ENOTSUP if `config` sets an unsupported member; otherwise the
  *     first error, with "node N: " prepended to its message.
  */
-P2P_API p2p_status p2p_swarm_run(const p2p_node_config *config, const char *transport, const p2p_sim_links *links,
+P2P_API p2p_status p2p_swarm_run(const p2p_node_config *config, const char *transport,
                                  p2p_status (*problem_of)(void *user, size_t rank, p2p_problem **out),
                                  volatile int *stop);
 

@@ -58,8 +58,6 @@ typedef p2p_status p2p_objective_fn(void *user, size_t rank, const double *x, do
  */
 typedef int p2p_progress_fn(void *user, const double *x, const p2p_verdict *progress);
 
-struct p2p_solve_details;
-
 /**
  * The problem and options for p2p_solve. Zero the struct, then set the first three members and any others that you
  * need. Pointers are borrowed for the duration of the call, and callbacks run on the calling thread. All nodes must
@@ -110,8 +108,6 @@ typedef struct {
      */
     const volatile int *cancel;
     p2p_diagnostics *diagnostics; /* if not NULL, it is filled in together with the verdict */
-    /** Reserved for the Python package; leave it NULL. */
-    struct p2p_solve_details *details;
 } p2p_solve_config;
 
 /**

@@ -111,11 +111,6 @@ typedef struct {
 P2P_API p2p_status p2p_identity_read(p2p_identity *out, const char *path);
 /** Generate a random key pair. Returns P2P_EIO if ZeroMQ cannot generate one. */
 P2P_API p2p_status p2p_identity_new(p2p_identity *out);
-/**
- * Append a node and its public keys to a swarm configuration. Unlike p2p_swarm_add, this also records the public
- * signing key that is derived from `identity`. If `identity` is NULL, the node has no keys.
- */
-P2P_API p2p_status p2p_swarm_add_identity(p2p_swarm *swarm, const char *endpoint, const p2p_identity *identity);
 /** Erase a key pair from memory. */
 P2P_API void p2p_identity_clear(p2p_identity *self);
 
@@ -125,10 +120,32 @@ P2P_API void p2p_identity_clear(p2p_identity *self);
  */
 typedef struct {
     char name[P2P_NAME_MAX]; /* "" if the node has no name */
-    char endpoint[256];      /* as for p2p_swarm_add, but never ipc:// */
+    char endpoint[256];      /* as for p2p_swarm_add, or "" for none; never ipc:// in an invitation */
     char public_key[41];     /* public CURVE key for encrypted connections, in Z85 */
     char signing_key[41];    /* public key that verifies the node's signatures, in Z85 */
 } p2p_peer;
+
+/**
+ * Make the peer record of the node that holds this key pair, for the other nodes to pass to p2p_swarm_add_peer. The
+ * public signing key is derived from the secret key, so only this node can make the record.
+ *
+ * @param name the node's name, or NULL.
+ * @param endpoint the node's address, as for p2p_swarm_add, or NULL.
+ * @param out receives the record.
+ * @return P2P_OK; P2P_EINVAL if the secret key is invalid, or a string is too long for the record.
+ */
+P2P_API p2p_status p2p_identity_peer(const p2p_identity *self, const char *name, const char *endpoint, p2p_peer *out);
+
+/**
+ * Append the node of a peer record to a configuration. Unlike p2p_swarm_add, this also sets the node's name and its
+ * signing key, which a Byzantine-robust swarm needs unless its graph is complete. The record is copied.
+ *
+ * A name must be unique and consist of printable UTF-8, without commas and not only of digits.
+ *
+ * @return P2P_OK; P2P_EINVAL if a member of the record is invalid or the configuration is frozen, in which case no
+ *     node is added; P2P_ENOMEM.
+ */
+P2P_API p2p_status p2p_swarm_add_peer(p2p_swarm *self, const p2p_peer *peer);
 
 #ifdef __cplusplus
 }

@@ -10,8 +10,8 @@ from ._swarm_run import SwarmRun
 from .errors import Diverged, InvalidArgument
 from .results import refuse_former_field
 
-FIELDS = {name: name for name in ("gap", "accuracy", "validation_accuracy")}
-FIELDS.update(SwarmRun.FIELDS, validation_loss="validation_value", nominal_bits_per_node="nominal")
+FIELDS = {name: name for name in ("gap", "accuracy", "validation_loss", "validation_accuracy")}
+FIELDS.update(SwarmRun.FIELDS, nominal_bits_per_node="nominal")
 _GAP_MIN = 1e-13  # a smaller suboptimality is a rounding error
 _MINIMUM_ERROR = 1e-8  # the relative error that a known minimum may have
 _UNITS = {"seconds": _units.TIME, "bits": _units.BITS, "bytes": _units.SIZE}

@@ -92,9 +92,9 @@ class InProcessCall:
         if self._observer.is_active:
             borrowed["on_progress"] = self._wrap("p2p_progress_fn", self._on_progress, True)
         config = sized("p2p_solve_config", dim=x.size, kind=game, layer_count=len(rows), **borrowed)
-        config.cancel, config.details, config.strong_convexity = self._cancel, details, convexity
-        config.diagnostics = filled.diagnostics
-        status = lib.p2p_solve_in_process(config, len(self._objectives), pointer("double", x), filled.verdict)
+        config.cancel, config.strong_convexity, config.diagnostics = self._cancel, convexity, filled.diagnostics
+        nodes = len(self._objectives)
+        status = lib.p2p_solve_in_process_detailed(config, details, nodes, pointer("double", x), filled.verdict)
         if self._error is not None:
             raise self._error
         # A callback that is blamed without having raised an exception has returned numbers that are not finite.

@@ -32,19 +32,17 @@ class SwarmRun:
 
     def _run(self, transport: str, byzantine: str | None, start: Any) -> None:
         on_round = ffi.callback("void(void *, p2p_round_figures *)", self._add_row, onerror=self._fail)
-        on_report = ffi.callback("void(void *, p2p_report *)", self._report, onerror=self._fail)
+        on_report = ffi.callback("p2p_detailed_report_fn", self._report, onerror=self._fail)
         problem_of = ffi.callback("p2p_status(void *, size_t, p2p_problem **)", self._problem_of, onerror=self._fail)
         watch = sized("p2p_monitor_config", nodes=len(self._swarm), dim=self.x.size, on_round=on_round)
         watch.objective, watch.ignored, watch.start = self._objective, self.is_byzantine, start
         watch.quality = "accuracy" in self.FIELDS
         self._monitor = new("p2p_monitor", lib.p2p_monitor_new, watch)
         attack = ffi.new("char[]", byzantine.encode()) if byzantine else ffi.NULL
-        config = sized("p2p_node_config", swarm=self._swarm.handle, on_report=on_report, on_log=self.ON_LOG)
-        table, details = sized("p2p_data_config", initial_model=start), ffi.new(
-            "p2p_node_details *", {"byzantine": attack}
-        )
-        config.data, config.details = table, details
-        status = lib.p2p_swarm_run(config, transport.encode(), ffi.NULL, problem_of, self._stop)
+        table = sized("p2p_data_config", initial_model=start)
+        config = sized("p2p_node_config", swarm=self._swarm.handle, data=table, on_log=self.ON_LOG)
+        details = ffi.new("p2p_node_details *", {"byzantine": attack, "on_report": on_report})
+        status = lib.p2p_swarm_run_detailed(config, details, transport.encode(), problem_of, self._stop)
         if self._error is not None:
             raise self._error
         if kept() or not lib.p2p_swarm_survives(self._swarm.handle, status, self._count_without_result()):
@@ -60,7 +58,8 @@ class SwarmRun:
         """Collect the result, allowing for nodes that a late fault left without a final report or the final model."""
         end, absence, absences = ffi.new("p2p_end *"), ffi.new("p2p_absence *"), []
         for rank in range(len(self._swarm)):
-            check(lib.p2p_monitor_report(self._monitor, sized("p2p_report", rank=rank, end=lib.P2P_END_FAILED)))
+            failure = sized("p2p_report", rank=rank, end=lib.P2P_END_FAILED)
+            check(lib.p2p_monitor_report(self._monitor, failure, ffi.NULL))
             lib.p2p_monitor_has_result(self._monitor, rank, absence)
             if absence.reachable:
                 absences.append(ffi.new("p2p_absence *", absence[0]))
@@ -89,11 +88,11 @@ class SwarmRun:
             out, swarm["problem"].encode(), shard, dtype, rank, len(swarm), int(swarm["seed"])
         )
 
-    def _report(self, _user: Any, report: Any) -> None:
+    def _report(self, _user: Any, report: Any, details: Any) -> None:
         if report.end == lib.P2P_END_FAILED and (error := kept()):
             if not (isinstance(error, Diverged) and self.is_byzantine[report.rank]):  # an attack may overflow
                 raise error  # the other nodes would continue without this one
-        check(lib.p2p_monitor_report(self._monitor, report))
+        check(lib.p2p_monitor_report(self._monitor, report, details))
         if report.end and not self.is_byzantine[report.rank]:
             self.parameters = text(report.parameters)
             self.unconfirmed = ffi.new("uint32_t[]", [report.unconfirmed[i] for i in range(report.unconfirmed_count)])

@@ -33,8 +33,8 @@ class CoefficientTable:
     """
 
     def __init__(self, table: Any) -> None:
-        lines = ffi.new("char[]", lib.P2P_STATISTICS_LINE * (table.term_count + table.caveat_count + 6))
-        lib.p2p_statistics_format(table, table.term_count, lines, len(lines))
+        lines = ffi.new("char[]", lib.P2P_COEFFICIENT_LINE_MAX * (table.term_count + table.caveat_count + 6))
+        lib.p2p_coefficient_table_format(table, table.term_count, lines, len(lines))
         self._text = text(lines).rstrip("\n")
         self.model, self.ratio = text(table.model), text(table.ratio) or None
         self.caveats = [text(caveat) for caveat in table.caveats[0 : table.caveat_count]]

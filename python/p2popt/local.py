@@ -135,9 +135,9 @@ class CoupledProblem:
                 check(lib.p2p_node_step(node[0], event))
                 if event.kind == lib.P2P_EVENT_WAIT:
                     _wait(swarm, lib.p2p_node_fd(node[0]), event.wait)
-            if event.error.status:
-                lib.p2p_fail(event.error.status, b"%s", event.error.text)
-            run.check(event.error.status)
+            if event.status:
+                lib.p2p_fail(event.status, b"%s", event.message)
+            run.check(event.status)
         return run.results([swarm.rank])[0]
 
 
@@ -228,7 +228,7 @@ def solve_coupled(
     def work() -> None:
         config = sized("p2p_node_config", swarm=swarm.handle, on_report=run.on_report, on_log=log_callback)
         make = run.callback("p2p_status(void *, size_t, p2p_problem **)", problem_of, lib.P2P_EUSER)
-        run.check(lib.p2p_swarm_run(config, transport.encode(), ffi.NULL, make, run.stop))
+        run.check(lib.p2p_swarm_run(config, transport.encode(), make, run.stop))
 
     stoppable(work, run.stop)
     return run.results(range(len(problems)))

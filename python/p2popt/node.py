@@ -172,14 +172,16 @@ class Report:
 
 def report_of(node: Any, nodes: int) -> Report:
     """Return the health of a p2p_node in a swarm of this size."""
-    health = sized("p2p_health")
+    health, statistics = sized("p2p_health"), sized("p2p_statistics")
     neighbours = ffi.new("p2p_neighbour[]", [{"size": ffi.sizeof("p2p_neighbour")}] * nodes)
-    check(lib.p2p_node_health(node, health, neighbours, len(neighbours)))
+    check(lib.p2p_node_health(node, health, statistics, neighbours, len(neighbours)))
     present = lib.P2P_NEIGHBOUR_LIVE, lib.P2P_NEIGHBOUR_STANDBY, lib.P2P_NEIGHBOUR_EMPTY
     absent = tuple(n.rank for n in neighbours[0 : health.neighbours] if n.state not in present)
-    figures = {field.name: getattr(health, field.name) for field in dataclasses.fields(Report)[:-3]}
-    slowest = health.waiting.slowest if health.waiting.for_slowest > 0 else None
-    return Report(**figures, absent=absent, waited=health.waiting.share, slowest=slowest)
+    copied = "bytes_sent", "bytes_received", "bits_sent", "encode", "decode", "busy", "local_steps"
+    values = {name: getattr(statistics, name) for name in copied}
+    values.update(round=health.round, seconds=health.uptime)
+    slowest = statistics.waiting.slowest if statistics.waiting.for_slowest > 0 else None
+    return Report(**values, absent=absent, waited=statistics.waiting.share, slowest=slowest)
 
 
 class OptimiserArrays:

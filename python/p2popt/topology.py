@@ -105,8 +105,8 @@ class Topology:
     @functools.cached_property
     def gap(self) -> float:
         """The spectral gap 1 - lambda_2 of W."""
-        figures = sized("p2p_topology_figures")
-        check(lib.p2p_topology_measure_sized(self.handle, figures))
+        figures = ffi.new("p2p_topology_figures *")
+        check(lib.p2p_topology_measure(self.handle, figures))
         return figures.gap
 
     @property

@@ -628,7 +628,7 @@ def test_adam_and_sgd_refuse_each_other():
     [
         ({}, dict(rates=-np.ones(1)), "the learning rate of layer x is -1: expected 0 to"),
         ({}, dict(rates=np.ones(2)), "2 rates: expected 1"),
-        ({}, dict(squares=np.zeros(2)), "squares does not match x: expected 3 entries"),
+        ({}, dict(squares=np.zeros(2)), "second_moments does not match x: expected 3 entries"),
         ({"method": "acold:local=2"}, {}, "expected no options other than gossip and dual"),
         ({"method": "acold:gossip=2"}, {}, "gossip=2: expected less than 2/beta = 1.5"),
     ],

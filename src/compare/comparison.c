@@ -68,8 +68,7 @@ static p2p_status
 read_config(p2p_comparison_config *own, const p2p_comparison_config *given)
 {
     if (given != NULL)
-        P2P_TRY(p2pi_sized_read("p2p_comparison_config", given, P2PI_SIZE_WITH(p2p_comparison_config, seeds), own,
-                                sizeof *own));
+        P2P_TRY(p2pi_sized_read("p2p_comparison_config", given, sizeof(p2p_comparison_config), own, sizeof *own));
     P2P_TRY(take_number(&own->candidates, "candidates", 0, 0, CANDIDATES_MAX));
     P2P_TRY(take_number(&own->tuning_seeds, "tuning_seeds", TUNING_SEEDS_DEFAULT, 1, TUNING_SEEDS_MAX));
     if (own->seed >= SETS)

@@ -81,7 +81,7 @@ drive_node(void)
     CHECK(p2p_node_new(&node, config));
     CHECK(p2p_node_step(node, event));
     CHECK(p2p_node_run(node));
-    CHECK(p2p_node_health(node, health, NULL, 0));
+    CHECK(p2p_node_health(node, health, NULL, NULL, 0));
     CHECK(p2p_node_verdict(node, verdict));
     printf("node: %zu neighbours, %s\n", health->neighbours, p2p_outcome_name(verdict->outcome));
     p2p_node_destroy(&node);

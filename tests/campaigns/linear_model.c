@@ -102,7 +102,8 @@ print_end(void *user, const p2p_report *r)
     if (r->end == P2P_END_NONE || r->end == P2P_END_FAILED)
         return;
     printf("%s,%u,%llu,%lu,%lu,%.17g", p2p_outcome_name(r->verdict->outcome), (unsigned)r->round,
-           (unsigned long long)r->bytes_sent, given.gradients / given.nodes, given.outside, r->verdict->optimality);
+           (unsigned long long)r->statistics->bytes_sent, given.gradients / given.nodes, given.outside,
+           r->verdict->optimality);
     for (size_t k = 0; k < given.dim; k++)
         printf(",%.17g", p2p_vec_get(r->x, k));
     putchar('\n');
@@ -181,7 +182,7 @@ main(int argc, char **argv)
     given.set = strcmp(argv[4], "none") != 0 ? argv[4] : NULL;
     st = describe(&config.swarm, argv + 6);
     if (st == P2P_OK)
-        st = p2p_swarm_run(&config, argv[5], NULL, problem_of, NULL);
+        st = p2p_swarm_run(&config, argv[5], problem_of, NULL);
     if (st != P2P_OK)
         fprintf(stderr, "%s\n", p2p_last_error());
     p2p_swarm_destroy(&config.swarm);

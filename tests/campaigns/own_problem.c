@@ -200,7 +200,7 @@ main(int argc, char **argv)
         return 2;
     if ((st = describe(&config.swarm, argv + 11)) == P2P_OK && strcmp(argv[1], "loop") == 0)
         st = run_loops(config);
-    else if (st != P2P_OK || (st = p2p_swarm_run(&config, "sim", NULL, problem_of, NULL)) != P2P_OK)
+    else if (st != P2P_OK || (st = p2p_swarm_run(&config, "sim", problem_of, NULL)) != P2P_OK)
         fprintf(stderr, "%s\n", p2p_last_error());
     p2p_swarm_destroy(&config.swarm);
     free(given.data);

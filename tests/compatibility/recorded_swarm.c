@@ -79,7 +79,7 @@ run(int resume, const char *swarm_file, const char *rounds, const char *folder)
     printf("handshake swarm code: %s\n", p2p_swarm_code(config.swarm).s);
     if ((st = p2p_swarm_set(config.swarm, "rounds", rounds)) == P2P_OK &&
         (st = p2p_swarm_set(config.swarm, "tolerance", "0")) == P2P_OK)
-        st = p2p_swarm_run(&config, "sim", NULL, NULL, NULL);
+        st = p2p_swarm_run(&config, "sim", NULL, NULL);
     p2p_swarm_destroy(&config.swarm);
     return st;
 }

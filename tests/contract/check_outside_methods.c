@@ -204,7 +204,7 @@ on_report(void *user, const p2p_report *report)
     if (report->end == P2P_END_NONE)
         return;
     r->ended += p2p_vec_first_nonfinite(report->x) == DIM;
-    r->bits = fmax(r->bits, (double)report->bits_sent / DIM / report->round);
+    r->bits = fmax(r->bits, (double)report->statistics->bits_sent / DIM / report->round);
     for (size_t j = 0; j < DIM; j++)
         r->error = fmax(r->error, fabs(p2p_vec_get(report->x, j) - (double)(j + NODES - 1)));
 }
@@ -240,7 +240,7 @@ START_TEST(every_node_reaches_the_solution)
     for (size_t i = 0; i < NODES; i++)
         ck_ok(p2p_swarm_add(swarm, NULL, NULL));
     config.swarm = swarm;
-    ck_ok(p2p_swarm_run(&config, e->transport, NULL, problem_of, NULL));
+    ck_ok(p2p_swarm_run(&config, e->transport, problem_of, NULL));
     p2p_swarm_destroy(&swarm);
     ck_assert_uint_eq(r.ended, NODES);
     ck_assert_double_le(r.error, e->error);

@@ -93,7 +93,7 @@ on_report(void *user, const p2p_report *r)
                         .round = r->round,
                         .end = r->end,
                         .absent = r->absent,
-                        .bits = r->bits_sent,
+                        .bits = r->statistics->bits_sent,
                         .allocated = allocated() };
 
     (void)user;
@@ -130,7 +130,7 @@ describe(const crowd *c, size_t rank, const oddity *odd)
     for (size_t i = 0; i < c->n; i++) {
         const p2p_identity *identity = i == rank && odd->identity ? odd->identity : &c->identity[i];
 
-        ck_ok(p2p_swarm_add_identity(s, c->relay > 0 && i != rank ? c->route[rank][i] : c->endpoint[i],
+        ck_ok(p2p_swarm_add_key_pair(s, c->relay > 0 && i != rank ? c->route[rank][i] : c->endpoint[i],
                                      c->secure ? identity : NULL));
     }
     return s;
@@ -177,7 +177,9 @@ spoil_vectors(const p2p_node_config *config, const oddity *odd)
     spoiler *attacker;
     p2p_status st;
 
-    ck_ok(p2pi_machine_new(&driver.machine, config, (p2pi_machine_setup){ .session = (uint32_t)getpid() }));
+    ck_ok(
+        p2pi_machine_new(&driver.machine, config,
+                         (p2pi_machine_setup){ .session = (uint32_t)getpid(), .details.byzantine = odd->byzantine }));
     ck_ok(p2pi_machine_dry_run(driver.machine, &driver.limits));
     ck_ok(p2pi_drive_open(&driver, config, NULL));
     p2pi_outbox_use_full_headers(driver.machine->outbox);
@@ -205,10 +207,10 @@ be_node(crowd *c, size_t rank, const oddity *odd)
         .identity = c->secure ? identity : NULL,
         .listen_fd = c->listener[rank],
         .report_every = 1,
-        .details = &(p2p_node_details){ .byzantine = odd->byzantine },
         .on_report = on_report,
         .on_log = on_log,
     };
+    const p2p_node_details details = { .byzantine = odd->byzantine };
     process_event n = { .kind = EVENT_RESULT, .rank = (uint32_t)rank };
     struct sigaction term = { .sa_handler = on_term };
     int before;
@@ -223,7 +225,7 @@ be_node(crowd *c, size_t rank, const oddity *odd)
     ck_ok(quadratic_of(NULL, rank, &config.problem));
     if (odd->how != SPOIL_NOTHING)
         n.status = spoil_vectors(&config, odd);
-    else if ((n.status = p2p_node_new(&running, &config)) == P2P_OK)
+    else if ((n.status = p2p_node_new_detailed(&running, &config, &details)) == P2P_OK)
         n.status = p2p_node_run(running);
     else
         close(c->listener[rank]);

@@ -38,7 +38,7 @@ run(const char *method, const char *topology)
     for (size_t i = 0; i < 5 && st == P2P_OK; i++)
         st = p2p_swarm_add(config.swarm, NULL, NULL);
     if (st == P2P_OK)
-        st = p2p_swarm_run(&config, "sim", NULL, NULL, NULL);
+        st = p2p_swarm_run(&config, "sim", NULL, NULL);
     p2p_swarm_destroy(&config.swarm);
     return st;
 }

@@ -143,7 +143,7 @@ attend(trial *t, size_t rank)
         if (event.kind != P2P_EVENT_END)
             continue;
         t->of[rank].ended_at = cluster_now(&t->cluster);
-        on_log(t, 0, rank, event.error.text);
+        on_log(t, 0, rank, event.message);
         cluster_exit(&t->cluster, rank);
     }
 }

@@ -334,12 +334,14 @@ step_node(void *user, size_t rank)
         trial.sites[rank].has_started |= event.round > 0;
         if (event.kind == P2P_EVENT_ROUND)
             after_round(rank, &event);
+        if (event.status != P2P_OK) /* the message is freed with the node */
+            p2p_fail(event.status, "%s", event.message);
         if (event.kind == P2P_EVENT_END)
             p2p_node_destroy(node);
         else if ((trial.features & CONTINUOUS) && (all_have_published() || event.round >= ROUNDS_MAX))
             p2p_node_stop(*node);
     }
-    return event.error.status != P2P_OK ? p2p_fail(event.error.status, "%s", event.error.text) : inject_faults();
+    return event.status != P2P_OK ? event.status : inject_faults();
 }
 
 static p2p_status

@@ -3,10 +3,12 @@
  * model only if all stop requests arrive within a second, which real processes on a busy machine cannot guarantee.
  */
 #include "cluster.h"
+#include "core/sim/sim_run.h"
 #include "runner.h"
 
 #include <math.h>
 #include <p2popt/internal/node_details.h>
+#include <p2popt/internal/swarm_details.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -30,8 +32,8 @@ on_report(void *user, const p2p_report *report)
     (void)user;
     latest[report->rank].round = report->round;
     latest[report->rank].absent = report->absent;
-    latest[report->rank].value = report->local_objective;
-    latest[report->rank].accuracy = report->accuracy;
+    latest[report->rank].value = report->statistics->local_objective;
+    latest[report->rank].accuracy = report->statistics->accuracy;
 }
 
 static void
@@ -48,7 +50,7 @@ open_sites(size_t count, const char *const *settings)
         ck_ok(p2p_swarm_set(swarms[rank], "round-timeout", "10"));
         ck_ok(p2p_swarm_set(swarms[rank], "security", "curve"));
         for (size_t i = 0; i < count; i++)
-            ck_ok(p2p_swarm_add_identity(swarms[rank], NULL, &keys[i]));
+            ck_ok(p2p_swarm_add_key_pair(swarms[rank], NULL, &keys[i]));
     }
 }
 
@@ -70,11 +72,10 @@ start(size_t rank)
                                      .report_objective = 1,
                                      .on_report = on_report,
                                      .on_log = cluster_on_log,
-                                     .user = &sites,
-                                     .details = rank == ATTACKER ? &attack : NULL };
+                                     .user = &sites };
 
     latest[rank].round = 0;
-    ck_ok(p2p_simulator_node(sites.simulator, &sites.node[rank], &config));
+    ck_ok(p2pi_simulator_node(sites.simulator, &sites.node[rank], &config, rank == ATTACKER ? &attack : NULL));
 }
 
 static void

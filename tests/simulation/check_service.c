@@ -176,7 +176,7 @@ model_age(size_t rank)
 {
     p2p_health health = { .size = sizeof health };
 
-    ck_ok(p2p_node_health(sites.cluster.node[rank], &health, NULL, 0));
+    ck_ok(p2p_node_health(sites.cluster.node[rank], &health, NULL, NULL, 0));
     return health.model_age;
 }
 
@@ -375,7 +375,7 @@ try_table(size_t rank, const site_table *table)
 
     ck_ok(table_write(table, service_table_path(&sites, rank, path)));
     p2p_data_destroy(&sites.sites[rank].tested);
-    return p2p_node_check_successor(sites.cluster.node[rank], &config, &sites.sites[rank].tested);
+    return p2p_node_check_successor(sites.cluster.node[rank], &config, NULL, &sites.sites[rank].tested);
 }
 
 static void

@@ -82,11 +82,11 @@ check_end(const scenario *self, size_t rank, const p2p_event *event)
     const p2p_view x = p2p_node_solution(self->cluster.node[rank]);
 
     if (self->trouble == BAD_GRADIENT && rank == self->troubled)
-        return event->end == P2P_END_FAILED && strstr(event->error.text, "gradient") != NULL
+        return event->end == P2P_END_FAILED && strstr(event->message, "gradient") != NULL
                    ? P2P_OK
-                   : p2p_fail(P2P_EPROTO, "its end does not name the gradient: %s", event->error.text);
+                   : p2p_fail(P2P_EPROTO, "its end does not name the gradient: %s", event->message);
     if (event->end != P2P_END_ROUNDS)
-        return p2p_fail(P2P_EPROTO, "it ends in round %u: %s", event->round, event->error.text);
+        return p2p_fail(P2P_EPROTO, "it ends in round %u: %s", event->round, event->message);
     if (!(fabs(p2p_vec_get(x, 0) - expected_mean(self)) < 1e-6))
         return p2p_fail(P2P_EPROTO, "x is %.9g, expected %.9g", p2p_vec_get(x, 0), expected_mean(self));
     return P2P_OK;

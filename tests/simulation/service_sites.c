@@ -1,6 +1,7 @@
 #include "service_sites.h"
 
 #include "core/node/stepping.h"
+#include "core/sim/sim_run.h"
 #include "core/swarm/seats.h"
 
 #include <p2popt/internal/swarm_details.h>
@@ -201,15 +202,13 @@ start(service *self, size_t rank)
                                      .rank = rank,
                                      .on_log = on_log,
                                      .on_model = on_model,
-                                     .on_round = on_round,
                                      .user = s,
-                                     .details = &s->details,
                                      .state_folder = self->folder,
                                      .allow_missing = self->allows_missing };
+    const p2p_node_details details = { .shards = s->shards, .on_round = on_round };
     char path[SERVICE_PATH];
 
     s->shards[rank] = NULL;
-    s->details.shards = s->shards;
     if (memcmp((const void *)&s->table, s->read, sizeof s->table) != 0) {
         memmove(s->read + 1, s->read, sizeof s->read - sizeof *s->read);
         s->read[0] = s->table;
@@ -218,7 +217,7 @@ start(service *self, size_t rank)
     }
     s->shards[rank] = s->tested;
     cluster_log(&self->cluster, rank, "starts");
-    P2P_TRY(p2p_simulator_node(self->cluster.simulator, &self->cluster.node[rank], &config));
+    P2P_TRY(p2pi_simulator_node(self->cluster.simulator, &self->cluster.node[rank], &config, &details));
     self->network = self->cluster.node[rank]->driver.simulated.network;
     p2pi_sim_side(self->network, (uint32_t)rank, s->side);
     p2pi_stepping_settle(self->cluster.node[rank]);

@@ -27,7 +27,6 @@ typedef struct {
     int side;         /* of a partition */
     size_t models;    /* that it has published */
     const p2p_data *shards[SEATS];
-    p2p_node_details details;   /* with the shards */
     p2p_verdict_record verdict; /* of the last one, like the next two members */
     uint32_t round;
     double x[FEATURES];

@@ -8,6 +8,7 @@
  */
 #include "cluster.h"
 #include "core/base/fail.h"
+#include "core/sim/sim_run.h"
 #include "model_check.h"
 #include "operate/node_model.h"
 #include "random_choice.h"
@@ -33,8 +34,12 @@ typedef struct {
     /* These members describe the running node. */
     size_t first_version; /* of the edited table, when the node started */
     int has_begun, has_rounds;
+<<<<<<< HEAD
     p2p_report last;
     p2p_reported_verdict verdict; /* of `last` */
+=======
+    p2p_stored_report last;
+>>>>>>> 76b311b32 (node: share p2p_statistics, and keep internal hooks out of the stable structs)
     last_model model;
     failed_sites failed;
 } site;
@@ -92,7 +97,8 @@ send_signal(scenario *self, site *s)
         return P2P_OK;
     cluster_log(c, s->rank, kills ? "SIGKILL" : "SIGTERM");
     self->is_intact = 0;
-    self->must_reach &= s->has_rounds && s->last.round > 10 && (s->rank > 0 || strcmp(self->topology, "star") != 0);
+    self->must_reach &=
+        s->has_rounds && s->last.report.round > 10 && (s->rank > 0 || strcmp(self->topology, "star") != 0);
     if (kills)
         cluster_kill(c, s->rank);
     else
@@ -111,8 +117,13 @@ on_report(void *user, const p2p_report *report)
 {
     site *s = user;
 
+<<<<<<< HEAD
     s->last = *report;
     p2p_report_set_verdict(&s->last, &s->verdict, p2p_report_record(report));
+=======
+    if (p2p_stored_report_set(&s->last, report) != P2P_OK)
+        abort();
+>>>>>>> 76b311b32 (node: share p2p_statistics, and keep internal hooks out of the stable structs)
     failed_sites_take(&s->failed, report);
 }
 
@@ -143,7 +154,6 @@ start(scenario *self, site *s)
                                      .checkpoint_every = 50,
                                      .resume = P2P_RESUME_IF_ANY,
                                      .on_report = on_report,
-                                     .on_round = on_round,
                                      .on_log = on_log,
                                      .user = s };
     p2p_status st;
@@ -151,7 +161,11 @@ start(scenario *self, site *s)
     s->start_at = INFINITY;
     s->first_version = self->versions - 1 - (self->cluster.node[self->editor] != NULL && self->versions > 1);
     s->has_begun = s->has_rounds = 0;
+<<<<<<< HEAD
     s->last = (p2p_report){ .verdict = &s->verdict.verdict };
+=======
+    P2P_TRY(p2p_stored_report_set(&s->last, &(p2p_report){ .statistics = &(p2p_statistics){ 0 } }));
+>>>>>>> 76b311b32 (node: share p2p_statistics, and keep internal hooks out of the stable structs)
     if (s->disturbed && !isfinite(s->signal_at) && below(&self->random, 1) < 0.3)
         remove_checkpoints(s);
     cluster_log(&self->cluster, s->rank, "start");
@@ -159,7 +173,8 @@ start(scenario *self, site *s)
     failed_sites_clear(&s->failed);
     if ((st = failed_sites_open(&s->failed, self->cluster.count)) != P2P_OK)
         return st;
-    st = p2p_simulator_node(self->cluster.simulator, &self->cluster.node[s->rank], &config);
+    st = p2pi_simulator_node(self->cluster.simulator, &self->cluster.node[s->rank], &config,
+                             &(p2p_node_details){ .on_round = on_round });
     return st != P2P_OK && !self->is_intact ? P2P_OK : st;
 }
 
@@ -170,7 +185,7 @@ check_model(const scenario *self, const site *s)
     p2p_node *node = self->cluster.node[s->rank];
     node_outcome outcome = { .node = node,
                              .swarm = s->swarm,
-                             .last = &s->last,
+                             .last = &s->last.report,
                              .failed = &s->failed,
                              .reached = p2p_node_end(node) == P2P_END_TOLERANCE,
                              .estimate = { NAN, 0 } };
@@ -197,7 +212,7 @@ check_model(const scenario *self, const site *s)
 static bool
 lists_checked_sites(const scenario *self, const site *s)
 {
-    const p2p_report *r = &s->last;
+    const p2p_report *r = &s->last.report;
 
     return r->included + r->missing_count == self->cluster.count && r->verdict->missing == r->missing_count &&
            r->verdict->outcome == (r->missing_count > 0 ? P2P_PARTIAL : P2P_CONVERGED);
@@ -208,13 +223,13 @@ finish(scenario *self, site *s, const p2p_event *event)
 {
     p2p_status st = P2P_OK;
 
-    cluster_log(&self->cluster, s->rank, "end %d in round %u %s", (int)event->end, event->round, event->error.text);
+    cluster_log(&self->cluster, s->rank, "end %d in round %u %s", (int)event->end, event->round, event->message);
     if (event->end == P2P_END_STOPPED && !s->disturbed) /* a site can return too late for the last check */
         st = p2p_fail(P2P_EPROTO, "another site has stopped it");
     else if (event->end != P2P_END_TOLERANCE && self->must_reach && !s->disturbed)
-        st = p2p_fail(P2P_EPROTO, "it ends in round %u without the tolerance: %s", event->round, event->error.text);
+        st = p2p_fail(P2P_EPROTO, "it ends in round %u without the tolerance: %s", event->round, event->message);
     else if (event->end == P2P_END_TOLERANCE && !lists_checked_sites(self, s))
-        st = p2p_fail(P2P_EPROTO, "its verdict does not list the %zu sites of its check", s->last.included);
+        st = p2p_fail(P2P_EPROTO, "its verdict does not list the %zu sites of its check", s->last.report.included);
     else if (s->has_rounds)
         st = check_model(self, s);
     self->is_intact &= event->end == P2P_END_TOLERANCE;
@@ -364,6 +379,7 @@ table_scenario(uint64_t seed, int verbose)
         st = run_once(self, run == 0);
     cluster_close(&self->cluster);
     for (site *s = self->sites; s < self->sites + CLUSTER_MAX; s++) {
+        p2p_stored_report_clear(&s->last);
         last_model_clear(&s->model);
         failed_sites_clear(&s->failed);
         p2p_swarm_destroy(&s->swarm);

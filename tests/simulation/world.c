@@ -196,9 +196,9 @@ world_open(world *self, const recipe *r, world_kind kind)
     if (r->attack != NULL && !ideal) {
         snprintf(self->attack, sizeof self->attack, "%s@%zu", r->attack, self->honest);
         self->details.byzantine = self->attack;
-        config.details = &self->details;
     }
-    if ((st = p2pi_sim_run_new(&self->run, &config, &links, problem_of, &self->stop)) == P2P_OK)
+    if ((st = p2pi_sim_run_new_detailed(&self->run, &config, &self->details, &links, problem_of, &self->stop)) ==
+        P2P_OK)
         self->network = p2pi_sim_run_network(self->run);
     return st;
 }

@@ -27,7 +27,7 @@ run(const char *const *settings)
         ck_ok(p2p_swarm_set(config.swarm, settings[0], settings[1]));
     for (int i = 0; i < 2; i++)
         ck_ok(p2p_swarm_add(config.swarm, NULL, NULL));
-    st = p2p_swarm_run(&config, "sim", NULL, NULL, NULL);
+    st = p2p_swarm_run(&config, "sim", NULL, NULL);
     p2p_swarm_destroy(&config.swarm);
     return st;
 }

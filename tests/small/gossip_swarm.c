@@ -162,7 +162,7 @@ run_all(const p2p_node_config *config, size_t nodes)
 
     for (size_t i = 0; i < nodes && st == P2P_OK; i++)
         st = p2p_swarm_add(config->swarm, NULL, NULL);
-    return st == P2P_OK ? p2p_swarm_run(config, "sim", NULL, NULL, NULL) : st;
+    return st == P2P_OK ? p2p_swarm_run(config, "sim", NULL, NULL) : st;
 }
 
 int

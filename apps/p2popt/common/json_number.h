@@ -14,10 +14,10 @@ json_number_at(const json_t *object, const char *key)
 }
 
 static inline void
-json_add_quality(json_t *object, double accuracy, double validation_value, double validation_accuracy)
+json_add_quality(json_t *object, double accuracy, double validation_loss, double validation_accuracy)
 {
     json_object_set_new(object, "accuracy", json_number(accuracy));
-    json_object_set_new(object, "validation_loss", json_number(validation_value));
+    json_object_set_new(object, "validation_loss", json_number(validation_loss));
     json_object_set_new(object, "validation_accuracy", json_number(validation_accuracy));
 }
 

@@ -111,7 +111,7 @@ swarm_part_run(const swarm_part *self, p2p_node_config *config,
     p2p_status st;
 
     if (self->rank < 0)
-        return p2p_swarm_run(config, self->transport != NULL ? self->transport : self->usual, NULL, problem_of, NULL);
+        return p2p_swarm_run(config, self->transport != NULL ? self->transport : self->usual, problem_of, NULL);
     config->rank = (size_t)self->rank;
     if (self->certificate == NULL)
         return run_node(config, problem_of);

@@ -269,7 +269,7 @@ withdraw(const site_meeting *self, p2p_swarm *swarm, p2p_status status)
 
     if (*p2p_swarm_get(swarm, "data") != '\0' &&
         p2p_swarm_rank_of(swarm, self->identity.public_key, &config.rank) == P2P_OK)
-        p2p_node_withdraw(&config, status);
+        p2p_node_withdraw(&config, NULL, status);
 }
 
 int

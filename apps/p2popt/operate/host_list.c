@@ -99,15 +99,6 @@ host_list_place(host_list *self, size_t rank, size_t nodes, char *endpoint, size
     return P2P_OK;
 }
 
-bool
-host_list_is_loopback(const char *host)
-{
-    const size_t length = strlen("localhost");
-
-    return (strcspn(host, ":") == length && strncasecmp(host, "localhost", length) == 0) ||
-           strncmp(host, "127.", 4) == 0 || strncmp(host, "[::1]", 5) == 0;
-}
-
 void
 host_list_warn_of_loopback(const host_list *self)
 {
@@ -115,8 +106,10 @@ host_list_warn_of_loopback(const host_list *self)
 
     for (size_t i = 0; i < self->count; i++) {
         const char *name = self->host[i].name;
+        char endpoint[HOST_SIZE + 16];
 
-        if (host_list_is_loopback(name))
+        snprintf(endpoint, sizeof endpoint, "tcp://%s:1", name); /* any port will do */
+        if (p2p_endpoint_is_local(endpoint))
             local = name;
         else if (!host_list_is_outbound(name))
             remote = name;

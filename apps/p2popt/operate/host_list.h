@@ -24,8 +24,6 @@ p2p_status host_list_add(host_list *self, const char *text);
 /** Give a node the next port of its host. P2P_EINVAL: there is no further port. */
 p2p_status host_list_place(host_list *self, size_t rank, size_t nodes, char *endpoint, size_t cap);
 
-/** Returns true if only its own machine can reach the host, which may be followed by a port. */
-bool host_list_is_loopback(const char *host);
 /** Warn of a loopback address beside the address of a machine. */
 void host_list_warn_of_loopback(const host_list *self);
 /** Warn of the first two neighbours whose addresses suggest that neither can reach the other. */

@@ -15,16 +15,17 @@
 
 /* The node's neighbours, to be freed; NULL without memory. */
 static p2p_neighbour *
-ask(p2p_node *node, p2p_health *health)
+ask(p2p_node *node, p2p_health *health, p2p_statistics *statistics)
 {
     p2p_neighbour *neighbours;
 
     health->size = sizeof *health;
-    p2p_node_health(node, health, NULL, 0);
+    statistics->size = sizeof *statistics;
+    p2p_node_health(node, health, statistics, NULL, 0);
     if ((neighbours = calloc(health->neighbours + 1, sizeof *neighbours)) == NULL)
         return NULL;
     neighbours->size = sizeof *neighbours;
-    p2p_node_health(node, health, neighbours, health->neighbours);
+    p2p_node_health(node, health, statistics, neighbours, health->neighbours);
     return neighbours;
 }
 
@@ -137,7 +138,8 @@ health_json(p2p_node *node, const p2p_swarm *swarm)
 {
     json_t *list = json_array(), *object;
     p2p_health h;
-    p2p_neighbour *neighbours = ask(node, &h);
+    p2p_statistics s;
+    p2p_neighbour *neighbours = ask(node, &h, &s);
 
     for (size_t i = 0; neighbours != NULL && i < h.neighbours; i++)
         json_array_append_new(list, neighbour_json(&neighbours[i], swarm));
@@ -145,12 +147,12 @@ health_json(p2p_node *node, const p2p_swarm *swarm)
     object = json_pack(
         "{s:I, s:s, s:I, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:o}",
         "rank", (json_int_t)h.rank, "state", phase(&h), "round", (json_int_t)h.round, "seconds",
-        json_number(h.seconds), "compute_seconds", json_number(h.compute), "encode_seconds", json_number(h.encode),
-        "decode_seconds", json_number(h.decode), "wait_seconds", json_number(h.wait), "consensus_distance",
-        json_number(h.consensus), "optimality", json_number(h.optimality), "local_objective",
-        json_number(h.local_objective), "objective_round", (json_int_t)h.objective_round, "bits_sent",
-        (json_int_t)h.bits_sent, "bytes_sent", (json_int_t)h.bytes_sent, "bytes_received",
-        (json_int_t)h.bytes_received, "refusals", (json_int_t)h.refusals, "invalid_messages",
+        json_number(h.uptime), "compute_seconds", json_number(s.compute), "encode_seconds", json_number(s.encode),
+        "decode_seconds", json_number(s.decode), "wait_seconds", json_number(h.wait), "consensus_distance",
+        json_number(h.consensus), "optimality", json_number(s.optimality), "local_objective",
+        json_number(s.local_objective), "objective_round", (json_int_t)h.objective_round, "bits_sent",
+        (json_int_t)s.bits_sent, "bytes_sent", (json_int_t)s.bytes_sent, "bytes_received",
+        (json_int_t)s.bytes_received, "refusals", (json_int_t)h.refusals, "invalid_messages",
         (json_int_t)h.invalid_messages, "resyncs", (json_int_t)h.resyncs, "resident_bytes",
         (json_int_t)p2pi_os_resident_bytes(), "neighbours", list);
     json_object_set_new(
@@ -162,12 +164,12 @@ health_json(p2p_node *node, const p2p_swarm *swarm)
     json_object_set_new(object, "check_age_seconds", json_number(h.check_age));
     json_object_set_new(object, "checkpoint_age_seconds", json_number(h.checkpoint_age));
     json_object_set_new(object, "model_age_seconds", json_number(h.model_age));
-    json_add_quality(object, h.accuracy, h.validation_value, h.validation_accuracy);
+    json_add_quality(object, s.accuracy, s.validation_loss, s.validation_accuracy);
     add_name(object, swarm, h.rank);
     add_shares(object, node, &h);
     add_sites(object, node, swarm);
-    site_work_add_json((site_work){ h.local_steps, h.busy }, object);
-    site_waits_add_json(h.waiting, object);
+    site_work_add_json((site_work){ s.local_steps, s.busy }, object);
+    site_waits_add_json(s.waiting, object);
     return object;
 }
 
@@ -216,21 +218,21 @@ parse_neighbour(json_t *object, p2p_neighbour *n)
 }
 
 static void
-parse_measurements(const json_t *object, p2p_health *h)
+parse_measurements(const json_t *object, p2p_health *h, p2p_statistics *s)
 {
     h->round = (uint32_t)json_integer_value(json_object_get(object, "round"));
-    h->bytes_sent = (uint64_t)json_integer_value(json_object_get(object, "bytes_sent"));
-    h->seconds = json_number_at(object, "seconds");
-    h->compute = json_number_at(object, "compute_seconds");
-    h->encode = json_number_at(object, "encode_seconds");
-    h->decode = json_number_at(object, "decode_seconds");
+    s->bytes_sent = (uint64_t)json_integer_value(json_object_get(object, "bytes_sent"));
+    h->uptime = json_number_at(object, "seconds");
+    s->compute = json_number_at(object, "compute_seconds");
+    s->encode = json_number_at(object, "encode_seconds");
+    s->decode = json_number_at(object, "decode_seconds");
     h->consensus = json_number_at(object, "consensus_distance");
-    h->optimality = json_number_at(object, "optimality");
-    h->local_objective = json_number_at(object, "local_objective");
-    h->accuracy = json_number_at(object, "accuracy");
-    h->validation_value = json_number_at(object, "validation_loss");
-    h->validation_accuracy = json_number_at(object, "validation_accuracy");
-    h->waiting = site_waits_from_json(object);
+    s->optimality = json_number_at(object, "optimality");
+    s->local_objective = json_number_at(object, "local_objective");
+    s->accuracy = json_number_at(object, "accuracy");
+    s->validation_loss = json_number_at(object, "validation_loss");
+    s->validation_accuracy = json_number_at(object, "validation_accuracy");
+    s->waiting = site_waits_from_json(object);
 }
 
 /*
@@ -254,7 +256,8 @@ node_health_loads(const char *text)
 }
 
 p2p_status
-node_health_parse(const char *text, p2p_health *health, p2p_neighbour *neighbours, p2p_share *shares)
+node_health_parse(const char *text, p2p_health *health, p2p_statistics *statistics, p2p_neighbour *neighbours,
+                  p2p_share *shares)
 {
     json_t *object = node_health_loads(text), *list = NULL;
     const char *state = "";
@@ -267,7 +270,7 @@ node_health_parse(const char *text, p2p_health *health, p2p_neighbour *neighbour
     }
     shares[0] = parse_share(object);
     health->running = strcmp(state, "running") == 0;
-    parse_measurements(object, health);
+    parse_measurements(object, health, statistics);
     json_decref(object);
     return valid ? P2P_OK
                  : p2p_fail(P2P_EPROTO, "invalid reply: expected the status of a node with %zu neighbours",
@@ -297,12 +300,12 @@ gauge(FILE *out, const char *name, const char *help, double value)
 }
 
 static void
-print_seconds(FILE *out, const p2p_health *h)
+print_seconds(FILE *out, const p2p_health *h, const p2p_statistics *s)
 {
     const struct {
         const char *what;
         double seconds;
-    } parts[] = { { "compute", h->compute }, { "encode", h->encode }, { "decode", h->decode }, { "wait", h->wait } };
+    } parts[] = { { "compute", s->compute }, { "encode", s->encode }, { "decode", s->decode }, { "wait", h->wait } };
 
     family(out, "seconds_total", "counter", "Seconds that the node spent in each activity.");
     for (size_t i = 0; i < sizeof parts / sizeof *parts; i++)
@@ -344,14 +347,15 @@ char *
 node_health_metrics(p2p_node *node, size_t *len)
 {
     p2p_health h;
-    p2p_neighbour *neighbours = ask(node, &h);
+    p2p_statistics s;
+    p2p_neighbour *neighbours = ask(node, &h, &s);
     char *text = NULL;
     FILE *out = neighbours != NULL ? open_memstream(&text, len) : NULL;
 
     if (out != NULL) {
         counter(out, "rounds_total", "Rounds completed.", h.round);
-        counter(out, "bits_sent_total", "Payload bits of the vectors sent, counting each message once.", h.bits_sent);
-        print_seconds(out, &h);
+        counter(out, "bits_sent_total", "Payload bits of the vectors sent, counting each message once.", s.bits_sent);
+        print_seconds(out, &h, &s);
         print_neighbours(out, neighbours, h.neighbours);
         gauge(out, "reachable_nodes", "Reachable nodes, including this one.", (double)h.reachable);
         gauge(out, "check_age_seconds", "Seconds since the last convergence check.", h.check_age);
@@ -359,12 +363,12 @@ node_health_metrics(p2p_node *node, size_t *len)
         gauge(out, "model_age_seconds", "Seconds since the latest converged model, in continuous mode.", h.model_age);
         gauge(out, "consensus_distance", "Root mean square distance to the neighbours.", h.consensus);
         gauge(out, "optimality", "Optimality measure of the last convergence check, such as a bound on f - f*.",
-              h.optimality);
+              s.optimality);
         gauge(out, "local_objective", "Local objective at the node's iterate, as of its last report.",
-              h.local_objective);
-        gauge(out, "accuracy", "Fraction of the node's samples that are classified correctly.", h.accuracy);
-        gauge(out, "validation_loss", "Loss on the validation data.", h.validation_value);
-        gauge(out, "validation_accuracy", "Accuracy on the validation data.", h.validation_accuracy);
+              s.local_objective);
+        gauge(out, "accuracy", "Fraction of the node's samples that are classified correctly.", s.accuracy);
+        gauge(out, "validation_loss", "Loss on the validation data.", s.validation_loss);
+        gauge(out, "validation_accuracy", "Accuracy on the validation data.", s.validation_accuracy);
         counter(out, "refusals_total", "Rejected nodes and keys.", h.refusals);
         counter(out, "invalid_messages_total", "Messages discarded as unusable.", h.invalid_messages);
         counter(out, "resyncs_total", "Number of resynchronisations of all edges.", h.resyncs);

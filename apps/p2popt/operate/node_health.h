@@ -21,7 +21,8 @@ json_t *node_health_loads(const char *text);
  * @param shares set to the share of the node, and then those of its neighbours. NaN: there is none.
  * @return P2P_OK; P2P_EPROTO.
  */
-p2p_status node_health_parse(const char *text, p2p_health *health, p2p_neighbour *neighbours, p2p_share *shares);
+p2p_status node_health_parse(const char *text, p2p_health *health, p2p_statistics *statistics,
+                             p2p_neighbour *neighbours, p2p_share *shares);
 
 /** Metrics in Prometheus' text format; to be freed; NULL without memory. */
 char *node_health_metrics(p2p_node *node, size_t *len);

@@ -1,7 +1,6 @@
 /* Writes the model file and prints advice for a single node, which has only its local data. */
 #include "operate/node_model.h"
 
-#include "operate/host_list.h"
 #include "run/model_output.h"
 #include "run/slow_run.h"
 #include "run/tree_advice.h"
@@ -123,19 +122,12 @@ node_model_write(const node_outcome *o, const char *folder)
 }
 
 static bool
-has_remote_node(const p2p_swarm *swarm)
+is_on_one_machine(const p2p_swarm *swarm)
 {
-    static const char tcp[] = "tcp://";
-
-    for (size_t rank = 0; rank < p2p_swarm_size(swarm); rank++) {
-        const char *endpoint = p2p_swarm_endpoint(swarm, rank);
-
-        if (endpoint != NULL &&
-            (strncmp(endpoint, tcp, strlen(tcp)) == 0 ? !host_list_is_loopback(endpoint + strlen(tcp))
-                                                      : strncmp(endpoint, "ipc://", 6) != 0))
-            return true;
-    }
-    return false;
+    for (size_t rank = 0; rank < p2p_swarm_size(swarm); rank++)
+        if (p2p_swarm_endpoint(swarm, rank) != NULL && !p2p_endpoint_is_local(p2p_swarm_endpoint(swarm, rank)))
+            return false;
+    return true;
 }
 
 /*
@@ -147,9 +139,9 @@ link_share(const node_outcome *o)
 {
     const p2p_report *r = o->last;
 
-    if (o->is_incomplete || r->resumed > 0 || !has_remote_node(o->swarm))
+    if (o->is_incomplete || r->resumed > 0 || is_on_one_machine(o->swarm))
         return 0;
-    return r->waiting.share - (r->neighbours > 1 ? r->waiting.for_slowest : 0);
+    return r->statistics->waiting.share - (r->neighbours > 1 ? r->statistics->waiting.for_slowest : 0);
 }
 
 void
@@ -212,7 +204,7 @@ node_model_saved_estimate(p2p_node *node, const p2p_report *last)
 void
 node_model_estimate(node_estimate *self, p2p_node *node, p2p_swarm *swarm, uint32_t round, const p2p_report *last)
 {
-    kept_estimate kept = { last->local_objective, p2p_node_record(node).round_limit };
+    kept_estimate kept = { last->statistics->local_objective, p2p_node_record(node).round_limit };
     const p2p_topology *topology;
 
     if (!isnan(self->value) || !isfinite(kept.value) || p2p_swarm_tolerated(swarm) > 0)

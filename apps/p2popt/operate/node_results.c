@@ -38,22 +38,24 @@ node_print_json(const node_outcome *o, uint32_t rank)
 {
     const p2p_report *r = o->last;
     const p2p_verdict_record verdict = p2p_node_record(o->node);
-    json_t *object = json_pack("{s:I, s:s, s:I, s:o, s:I, s:o, s:o, s:o}", "rank", (json_int_t)rank, "end",
-                               run_end_name(p2p_node_end(o->node)), "rounds", (json_int_t)r->round, "local_objective",
-                               json_number(r->local_objective), "bits_sent", (json_int_t)r->bits_sent, "seconds",
-                               json_number(r->seconds), "failed_sites", failed_sites_json(o->failed),
-                               "unconfirmed_sites", failed_sites_unconfirmed_json(o->failed));
+    json_t *object =
+        json_pack("{s:I, s:s, s:I, s:o, s:I, s:o, s:o, s:o}", "rank", (json_int_t)rank, "end",
+                  run_end_name(p2p_node_end(o->node)), "rounds", (json_int_t)r->round, "local_objective",
+                  json_number(r->statistics->local_objective), "bits_sent", (json_int_t)r->statistics->bits_sent,
+                  "seconds", json_number(r->statistics->seconds), "failed_sites", failed_sites_json(o->failed),
+                  "unconfirmed_sites", failed_sites_unconfirmed_json(o->failed));
 
     if (p2p_report_has_scores(r)) {
         json_object_set_new(object, "objective", json_number(r->objective));
-        json_add_quality(object, r->accuracy, r->validation_value, r->validation_accuracy);
+        json_add_quality(object, r->statistics->accuracy, r->statistics->validation_loss,
+                         r->statistics->validation_accuracy);
     }
-    json_object_set_new(object, "bytes_sent", json_integer((json_int_t)r->bytes_sent));
+    json_object_set_new(object, "bytes_sent", json_integer((json_int_t)r->statistics->bytes_sent));
     json_object_set_new(object, "whole_run", json_boolean(!o->is_incomplete));
     json_object_set_new(object, "verdict", run_verdict_json(&verdict, o->failed));
     site_shares_add_json(&o->shares, object);
     site_work_add_json(site_work_of(r), object);
-    site_waits_add_json(r->waiting, object);
+    site_waits_add_json(r->statistics->waiting, object);
     slow_links_add_json(&o->slow, object);
     json_print(object, JSON_INDENT(2));
 }
@@ -81,8 +83,8 @@ print_quality(const node_outcome *o, const p2p_verdict_record *verdict)
     if (!isnan(r->objective))
         summary_field("Objective", "%.3g on the data of %zu node%s", r->objective, r->included,
                       r->included == 1 ? "" : "s");
-    else if (!isnan(r->local_objective))
-        summary_field("Objective", "%.3g on this node's data only", r->local_objective);
+    else if (!isnan(r->statistics->local_objective))
+        summary_field("Objective", "%.3g on this node's data only", r->statistics->local_objective);
     summary_print_bound(verdict, p2p_node_end(o->node));
     /* The usual text recommends another tolerance, which would not help a node that has left or never started. */
     if (p2p_node_end(o->node) == P2P_END_LEFT && p2p_verdict_lacks_check(verdict))
@@ -94,7 +96,8 @@ print_quality(const node_outcome *o, const p2p_verdict_record *verdict)
         summary_print_verdict(verdict);
     summary_print_restart(verdict);
     if (p2p_report_has_scores(r))
-        summary_print_scores(r->accuracy, r->validation_value, r->validation_accuracy);
+        summary_print_scores(r->statistics->accuracy, r->statistics->validation_loss,
+                             r->statistics->validation_accuracy);
     summary_print_overfitting(&o->validation);
     summary_print_minibatches(verdict->skipped_gradients, verdict->clipped_gradients);
 }
@@ -119,9 +122,9 @@ node_print_summary(const node_outcome *o, bool has_failed)
 {
     const p2p_report *r = o->last;
     const p2p_verdict_record verdict = p2p_node_record(o->node);
-    const summary_traffic sent = { .bytes = (double)r->bytes_sent,
-                                   .bits = (double)r->bits_sent,
-                                   .vectors = (double)r->vectors_sent,
+    const summary_traffic sent = { .bytes = (double)r->statistics->bytes_sent,
+                                   .bits = (double)r->statistics->bits_sent,
+                                   .vectors = (double)r->statistics->vectors_sent,
                                    .whose = "by this node" };
     p2p_text notice;
 
@@ -131,7 +134,7 @@ node_print_summary(const node_outcome *o, bool has_failed)
                                       .end = has_failed ? P2P_END_FAILED : p2p_node_end(o->node),
                                       .outcome = verdict.outcome,
                                       .rounds = r->round,
-                                      .seconds = r->seconds });
+                                      .seconds = r->statistics->seconds });
     if (p2p_node_solver_notice(o->node, &notice))
         summary_field("Note", "%s", notice.s);
     if (has_failed)
@@ -143,7 +146,8 @@ node_print_summary(const node_outcome *o, bool has_failed)
     if (o->is_incomplete)
         print_period(r);
     site_work_print(site_work_of(r), o->swarm, r->rank);
-    site_waits_print(r->waiting, "this node", p2p_swarm_label(o->swarm, r->waiting.slowest).s);
+    site_waits_print(r->statistics->waiting, "this node",
+                     p2p_swarm_label(o->swarm, r->statistics->waiting.slowest).s);
     slow_links_print(&o->slow, o->swarm);
     site_shares_print(&o->shares, &verdict);
 }

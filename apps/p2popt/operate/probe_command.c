@@ -126,7 +126,7 @@ on_report(void *user, const p2p_report *r)
     stopwatch *w = &self->watch[r->rank];
 
     if (r->round <= 2 * (size_t)self->rounds)
-        w->seconds[r->round] = r->seconds;
+        w->seconds[r->round] = r->statistics->seconds;
     w->disturbed |= r->absence_count > 0;
     if (self->part.rank >= 0 && r->round >= self->rounds)
         progress_update((double)r->round / (double)self->rounds - 1, "messages of %s",

@@ -7,10 +7,8 @@
 #include <stdlib.h>
 
 void
-site_prepare(site_arguments *self, const char *output, p2p_node_config *config)
+site_prepare(site_arguments *self, const char *output, bool is_trusted, p2p_node_config *config)
 {
-    const bool is_trusted = config->details != NULL && config->details->trusts_settings;
-
     config->data = &self->table;
     self->table.size = sizeof self->table;
     self->table.limits = self->limits;

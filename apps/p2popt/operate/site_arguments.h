@@ -27,9 +27,9 @@ typedef struct {
 
 /**
  * Copy the arguments to a config that has its swarm. The config borrows them. output: the folder of the model, or
- * NULL.
+ * NULL. is_trusted: as trusts_settings in p2p_node_details.
  */
-void site_prepare(site_arguments *self, const char *output, p2p_node_config *config);
+void site_prepare(site_arguments *self, const char *output, bool is_trusted, p2p_node_config *config);
 
 /** For --dry-run: print what would leave the site. Returns the error with which the node would refuse to train. */
 p2p_status site_dry_run(const p2p_node_config *config);

@@ -25,12 +25,12 @@ is_table(const char *path)
 p2p_status
 coefficient_table_write(const p2p_model *model, const char *folder)
 {
-    const p2p_statistics *table = p2p_model_statistics(model);
+    const p2p_coefficient_table *table = p2p_model_statistics(model);
     char path[4200];
 
     snprintf(path, sizeof path, "%s/" COEFFICIENT_FILE, folder);
     if (table != NULL && p2p_model_describe(model)->end < P2P_END_STOPPED)
-        return p2p_statistics_write(table, path);
+        return p2p_coefficient_table_write(table, path);
     if (is_table(path))
         unlink(path);
     return P2P_OK;
@@ -39,9 +39,9 @@ coefficient_table_write(const p2p_model *model, const char *folder)
 void
 coefficient_table_print(const p2p_model *model, FILE *out)
 {
-    char text[P2P_STATISTICS_LINE * (PRINTED_MAX + OTHER_LINES_MAX)];
+    char text[P2P_COEFFICIENT_LINE_MAX * (PRINTED_MAX + OTHER_LINES_MAX)];
 
-    p2p_statistics_format(p2p_model_statistics(model), PRINTED_MAX, text, sizeof text);
+    p2p_coefficient_table_format(p2p_model_statistics(model), PRINTED_MAX, text, sizeof text);
     if (text[0] != '\0')
         fprintf(out, "\n%s", text);
 }

@@ -41,8 +41,8 @@ typedef struct {
     p2p_status status;   /* its failure; P2P_OK: it has reported none */
     char why[WHY_SIZE];  /* message of this failure */
     report_reader reader;
-    p2p_report last;   /* of this node. Only its totals are valid */
-    p2p_report killed; /* `last` of its killed process; all 0: there is none */
+    p2p_statistics last;   /* from the latest report of this node */
+    p2p_statistics killed; /* `last` of its killed process; all 0: there is none */
 } child;
 
 struct local_swarm {
@@ -92,7 +92,7 @@ add_node(local_swarm *self, size_t rank, const char *transport)
         snprintf(endpoint, sizeof endpoint, "ipc://%s/%zu", self->folder.path, rank);
     if (self->secured)
         P2P_TRY(certificate_new(&self->identities[rank]));
-    return p2p_swarm_add_identity(self->configuration, endpoint, self->secured ? &self->identities[rank] : NULL);
+    return p2p_swarm_add_key_pair(self->configuration, endpoint, self->secured ? &self->identities[rank] : NULL);
 }
 
 p2p_status
@@ -311,12 +311,9 @@ excess(uint64_t total, uint64_t saved)
 }
 
 /* A new process counts from its checkpoint, or from 0. Add what the killed one has reported beyond that. */
-static p2p_report
-with_killed_process(const p2p_report *report, const p2p_report *killed)
+static p2p_statistics
+with_killed_process(p2p_statistics sum, const p2p_statistics *killed, const p2p_report_details *details)
 {
-    const p2p_report_details *details = report->details;
-    p2p_report sum = *report;
-
     sum.bytes_sent += excess(killed->bytes_sent, details->saved_bytes_out);
     sum.bytes_received += excess(killed->bytes_received, details->saved_bytes_in);
     sum.bits_sent += excess(killed->bits_sent, details->saved_bits);
@@ -327,17 +324,19 @@ with_killed_process(const p2p_report *report, const p2p_report *killed)
 }
 
 static void
-on_report(void *user, const p2p_report *report)
+on_report(void *user, const p2p_report *report, const p2p_report_details *details)
 {
     child *c = user;
+    p2p_report total = *report;
 
     c->swarm->heard = monotonic_seconds();
     if (report->rank != c->rank)
         return;
-    c->last = with_killed_process(report, &c->killed);
+    c->last = with_killed_process(*report->statistics, &c->killed, details);
+    total.statistics = &c->last;
     c->heard |= report->x.data != NULL && (report->round > 0 || report->end != P2P_END_FAILED);
     c->ended = report->end != P2P_END_NONE && report->end != P2P_END_FAILED;
-    c->swarm->handlers->report(c->swarm->handlers->user, &c->last);
+    c->swarm->handlers->report(c->swarm->handlers->user, &total, details);
 }
 
 static void
@@ -350,11 +349,11 @@ on_log(void *user, int level, const char *line)
 }
 
 static void
-on_health(void *user, const p2p_health *health, const p2p_neighbour *neighbours)
+on_health(void *user, const p2p_health *health, const p2p_statistics *statistics, const p2p_neighbour *neighbours)
 {
     const local_swarm_handlers *handlers = ((child *)user)->swarm->handlers;
 
-    handlers->health(handlers->user, health, neighbours);
+    handlers->health(handlers->user, health, statistics, neighbours);
 }
 
 static void

@@ -12,7 +12,7 @@ typedef struct local_swarm local_swarm;
 /** Callbacks of the parent process. Calls come from local_swarm_run. */
 typedef struct {
     void *user;
-    void (*report)(void *user, const p2p_report *report);
+    void (*report)(void *user, const p2p_report *report, const p2p_report_details *details);
     void (*log)(void *user, int level, size_t rank, const char *line);
     /** A node that ended without its last report; why is one line. */
     void (*lost)(void *user, size_t rank, const char *why);

@@ -43,12 +43,12 @@ progress_line_end(progress_line *self)
 }
 
 void
-progress_print_quality(FILE *out, double accuracy, double validation_value, double validation_accuracy)
+progress_print_quality(FILE *out, double accuracy, double validation_loss, double validation_accuracy)
 {
     if (!isnan(accuracy))
         fprintf(out, "  accuracy %.1f %%", 100 * accuracy);
-    if (!isnan(validation_value))
-        fprintf(out, "  validation loss %.3g", validation_value);
+    if (!isnan(validation_loss))
+        fprintf(out, "  validation loss %.3g", validation_loss);
     if (!isnan(validation_accuracy))
         fprintf(out, " (accuracy %.1f %%)", 100 * validation_accuracy);
 }
@@ -75,7 +75,7 @@ describe(FILE *out, const progress_line *self, const p2p_round_figures *f)
     slow_links_print_count(f->standby, out);
     if (!isnan(left))
         fprintf(out, "  ETA %s", p2p_quantity_format(P2P_TIME, ceil(left)).s);
-    progress_print_quality(out, f->accuracy, f->validation_value, f->validation_accuracy);
+    progress_print_quality(out, f->accuracy, f->validation_loss, f->validation_accuracy);
     if (f->verdict.certificate == P2P_CERTIFICATE_NONE)
         print_number(out, summary_measure_label(f->verdict.measure), f->verdict.optimality);
     print_number(out, "consensus distance", f->consensus_distance);

@@ -19,6 +19,6 @@ void progress_line_show(progress_line *self, const p2p_round_figures *f);
 void progress_line_end(progress_line *self);
 
 /** Print "  accuracy 97.1 %  validation loss 0.093 (accuracy 96.5 %)", without the numbers that are NaN. */
-void progress_print_quality(FILE *out, double accuracy, double validation_value, double validation_accuracy);
+void progress_print_quality(FILE *out, double accuracy, double validation_loss, double validation_accuracy);
 
 #endif

@@ -17,6 +17,7 @@ typedef struct {
 
 typedef struct {
     p2p_report report;
+    p2p_statistics statistics;
     p2p_verdict_record verdict;
     p2p_report_details details;
 } report_head;
@@ -74,7 +75,7 @@ text_piece(const char *text)
 }
 
 bool
-report_pipe_report(int fd, const p2p_report *report)
+report_pipe_report(int fd, const p2p_report *report, const p2p_report_details *details)
 {
     report_head head = { *report, .verdict = p2p_report_record(report) };
     const piece absences = { report->absences, report->absence_count * sizeof *report->absences };
@@ -82,8 +83,10 @@ report_pipe_report(int fd, const p2p_report *report)
     const piece missing = { report->missing, report->missing_count * sizeof *report->missing };
     piece shares, iterate;
 
-    if (report->details != NULL)
-        head.details = *report->details;
+    if (report->statistics != NULL)
+        head.statistics = *report->statistics;
+    if (details != NULL)
+        head.details = *details;
     if (report->x.data == NULL) /* stopped before the first round */
         head.report.x.dim = 0;
     shares = (piece){ head.details.shares, head.details.share_count * sizeof *head.details.shares };
@@ -99,11 +102,13 @@ report_pipe_report(int fd, const p2p_report *report)
 }
 
 bool
-report_pipe_health(int fd, const p2p_health *health, const p2p_neighbour *neighbours)
+report_pipe_health(int fd, const p2p_health *health, const p2p_statistics *statistics,
+                   const p2p_neighbour *neighbours)
 {
-    return write_record(
-        fd, RECORD_HEALTH, 0,
-        (piece[PIECES]){ { health, sizeof *health }, { neighbours, health->neighbours * sizeof *neighbours } });
+    return write_record(fd, RECORD_HEALTH, 0,
+                        (piece[PIECES]){ { health, sizeof *health },
+                                         { statistics, sizeof *statistics },
+                                         { neighbours, health->neighbours * sizeof *neighbours } });
 }
 
 bool
@@ -133,7 +138,7 @@ handle_report(const unsigned char *bytes, size_t length, const report_handlers *
     length -= sizeof head;
     bytes += sizeof head;
     report = head.report;
-    report.details = &head.details;
+    report.statistics = &head.statistics;
     if (head.details.share_count > length / sizeof *head.details.shares)
         return false;
     head.details.shares = (const void *)bytes;
@@ -165,9 +170,9 @@ handle_report(const unsigned char *bytes, size_t length, const report_handlers *
         return false;
     head.details.slow_links = NULL; /* local_swarm.c turns standby off */
     head.details.slow_link_count = 0;
-    report.personal.data = NULL;
+    report.personal.data = report.prices.data = report.warm_start.data = NULL;
     report.parameters = (const char *)bytes;
-    handlers->report(handlers->user, &report);
+    handlers->report(handlers->user, &report, &head.details);
     return true;
 }
 
@@ -175,10 +180,13 @@ static bool
 handle_health(const void *bytes, size_t length, const report_handlers *handlers)
 {
     const p2p_health *health = bytes;
+    const size_t head = sizeof *health + sizeof(p2p_statistics);
 
-    if (length < sizeof *health || health->neighbours > (length - sizeof *health) / sizeof(p2p_neighbour))
+    if (length < head || health->neighbours > (length - head) / sizeof(p2p_neighbour))
         return false;
-    handlers->health(handlers->user, health, (const p2p_neighbour *)(health + 1));
+    const p2p_statistics *statistics = (const void *)(health + 1);
+
+    handlers->health(handlers->user, health, statistics, (const void *)(statistics + 1));
     return true;
 }
 

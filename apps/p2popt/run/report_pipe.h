@@ -9,9 +9,10 @@
 /* Both ends are one program, so records are structs as they lie in memory: a head, then length bytes. */
 enum { REPORT_PIPE_MAX = 1 << 30 };
 
-/** Write records; false if the reader is gone. Blocks while the pipe is full. */
-bool report_pipe_report(int fd, const p2p_report *report);
-bool report_pipe_health(int fd, const p2p_health *health, const p2p_neighbour *neighbours);
+/** Write records; false if the reader is gone. Blocks while the pipe is full. `details` may be NULL. */
+bool report_pipe_report(int fd, const p2p_report *report, const p2p_report_details *details);
+bool report_pipe_health(int fd, const p2p_health *health, const p2p_statistics *statistics,
+                        const p2p_neighbour *neighbours);
 bool report_pipe_log(int fd, int level, const char *line);
 bool report_pipe_failure(int fd, p2p_status status, const char *message);
 
@@ -23,7 +24,7 @@ typedef struct {
 
 typedef struct {
     void *user;
-    void (*report)(void *user, const p2p_report *report);
+    void (*report)(void *user, const p2p_report *report, const p2p_report_details *details);
     void (*log)(void *user, int level, const char *line);
     void (*failure)(void *user, p2p_status status, const char *message);
     p2p_health_fn *health;

@@ -9,7 +9,8 @@
 void
 run_profile_take(run_profile *self, const p2p_report *last)
 {
-    const double rounds = (double)(last->round - last->resumed), own = last->compute + last->encode + last->decode;
+    const double rounds = (double)(last->round - last->resumed),
+                 own = last->statistics->compute + last->statistics->encode + last->statistics->decode;
 
     if (last->end == P2P_END_NONE || rounds == 0)
         return;
@@ -17,10 +18,10 @@ run_profile_take(run_profile *self, const p2p_report *last)
         self->degree = last->neighbours;
     if (!(own / rounds > self->compute + self->encode + self->decode))
         return;
-    self->compute = last->compute / rounds;
-    self->encode = last->encode / rounds;
-    self->decode = last->decode / rounds;
-    self->exchange = fmax(0, last->seconds - own) / rounds;
+    self->compute = last->statistics->compute / rounds;
+    self->encode = last->statistics->encode / rounds;
+    self->decode = last->statistics->decode / rounds;
+    self->exchange = fmax(0, last->statistics->seconds - own) / rounds;
 }
 
 p2p_status

@@ -32,7 +32,7 @@ typedef struct {
     double virtual_seconds;  /* of a simulation, with its start-up and exit */
     double at_origin;        /* f(0), which shows the size of f; NaN: unknown */
     double accuracy;         /* of the solution, over all samples; NaN: no classes */
-    double validation_value, validation_accuracy; /* over samples held out; NaN: none */
+    double validation_loss, validation_accuracy; /* over samples held out; NaN: none */
     summary_validation validation;
     uint64_t skipped, clipped; /* minibatch gradients of all nodes */
     run_fit fit;

@@ -12,7 +12,7 @@ enum { LINES_MAX = 16 };
 site_work
 site_work_of(const p2p_report *report)
 {
-    return (site_work){ report->local_steps, report->busy };
+    return (site_work){ report->statistics->local_steps, report->statistics->busy };
 }
 
 void

@@ -34,12 +34,12 @@ put(slow_links *self, const p2p_slow_link *link)
 }
 
 void
-slow_links_take(slow_links *self, const p2p_report *report)
+slow_links_take(slow_links *self, const p2p_report *report, const p2p_report_details *details)
 {
-    if (report->end == P2P_END_NONE || report->details == NULL)
+    if (report->end == P2P_END_NONE)
         return;
-    for (size_t k = 0; k < report->details->slow_link_count; k++)
-        put(self, &report->details->slow_links[k]);
+    for (size_t k = 0; k < details->slow_link_count; k++)
+        put(self, &details->slow_links[k]);
 }
 
 void

@@ -13,7 +13,7 @@ typedef struct {
 } slow_links;
 
 /** Add the links of a final report. Other reports are ignored, as are links for which there is no memory. */
-void slow_links_take(slow_links *self, const p2p_report *report);
+void slow_links_take(slow_links *self, const p2p_report *report, const p2p_report_details *details);
 void slow_links_clear(slow_links *self);
 
 /** Add the member standby_links to a summary. */

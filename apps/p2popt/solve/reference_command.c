@@ -187,7 +187,7 @@ close_parts(solution *s)
 static p2p_status
 describe(solution *s)
 {
-    double validation_value;
+    double validation_loss;
 
     s->smoothness = 0;
     s->convexity = INFINITY;
@@ -199,7 +199,7 @@ describe(solution *s)
         s->convexity = fmin(s->convexity, convexity);
     }
     s->accuracy = p2p_objective_accuracy(s->objective, s->x);
-    p2p_objective_validate(s->objective, s->x, &validation_value, &s->validation);
+    p2p_objective_validate(s->objective, s->x, &validation_loss, &s->validation);
     return P2P_OK;
 }
 

@@ -97,7 +97,7 @@ is_cut_off(const watch *self, const p2p_report *report)
 }
 
 static void
-on_report(void *user, const p2p_report *report)
+on_report(void *user, const p2p_report *report, const p2p_report_details *details)
 {
     watch *self = user;
 
@@ -107,7 +107,7 @@ on_report(void *user, const p2p_report *report)
         note_parameters(self->trial, report->parameters);
     if (is_cut_off(self, report))
         decide(self, TRIAL_SILENT);
-    p2p_monitor_report(self->monitor, report);
+    p2p_monitor_report(self->monitor, report, details);
     if (signals_stopped())
         decide(self, TRIAL_STOPPED);
     else if (self->trial->rounds > 0 && command_cpu_clock() > self->deadline)
@@ -142,19 +142,16 @@ static p2p_status
 simulate(watch *self)
 {
     const tune_request *request = self->request;
-    p2p_node_config config = { .size = sizeof config,
-                               .report_every = 1,
-                               .on_report = on_report,
-                               .on_log = on_log,
-                               .user = self,
-                               .details = &(p2p_node_details){ .byzantine = request->byzantine } };
+    p2p_node_config config = { .size = sizeof config, .report_every = 1, .on_log = on_log, .user = self };
+    const p2p_node_details details = { .byzantine = request->byzantine, .on_report = on_report };
     p2p_status st = tune_choice_swarm(&self->trial->choice, request->swarm, &config.swarm);
 
     for (size_t rank = 0; rank < request->nodes && st == P2P_OK; rank++)
         st = p2p_swarm_add(config.swarm, NULL, NULL);
     if (st == P2P_OK) {
         self->trial->compressor = text_from(p2p_swarm_get(config.swarm, "compressor"));
-        st = p2p_swarm_run(&config, request->transport, NULL, request->byzantine ? NULL : problem_of, &self->decided);
+        st = p2p_swarm_run_detailed(&config, &details, request->transport, request->byzantine ? NULL : problem_of,
+                                    &self->decided);
     }
     p2p_swarm_destroy(&config.swarm);
     return st;

@@ -28,7 +28,8 @@ typedef struct {
 p2p_status dashboard_new(dashboard **out, const dashboard_subject *subject);
 void dashboard_destroy(dashboard **self);
 
-void dashboard_health(dashboard *self, const p2p_health *health, const p2p_neighbour *neighbours);
+void dashboard_health(dashboard *self, const p2p_health *health, const p2p_statistics *statistics,
+                      const p2p_neighbour *neighbours);
 /** shares may be NULL. */
 void dashboard_shares(dashboard *self, size_t rank, const p2p_report_details *shares);
 void dashboard_lose(dashboard *self, size_t rank, node_loss loss);

@@ -54,10 +54,10 @@ share_view_destroy(share_view **self)
 void
 share_view_take(share_view *self, size_t rank, const p2p_report_details *shares)
 {
-    const p2p_report report = { .size = sizeof report, .rank = rank, .details = shares };
+    const p2p_report report = { .rank = rank };
 
     if (self->observer == SIZE_MAX || rank == self->observer)
-        p2p_monitor_report(self->monitor, &report);
+        p2p_monitor_report(self->monitor, &report, shares);
 }
 
 json_t *

@@ -72,6 +72,7 @@ static p2p_status
 enquire(swarm_poll *self, size_t rank)
 {
     p2p_health health = { .rank = rank, .neighbours = p2p_topology_at(self->topology, rank).degree };
+    p2p_statistics statistics = { 0 };
     p2p_neighbour *neighbours = calloc(health.neighbours + 1, sizeof *neighbours);
     p2p_share *uses = calloc(health.neighbours + 1, sizeof *uses);
     char *text = NULL;
@@ -83,9 +84,9 @@ enquire(swarm_poll *self, size_t rank)
         st = p2p_swarm_ask(self->swarm, &self->identity, p2p_swarm_endpoint(self->swarm, rank), TIMEOUT_SECONDS,
                            &text);
     if (st == P2P_OK)
-        st = node_health_parse(text, &health, neighbours, uses);
+        st = node_health_parse(text, &health, &statistics, neighbours, uses);
     if (st == P2P_OK) {
-        dashboard_health(self->board, &health, neighbours);
+        dashboard_health(self->board, &health, &statistics, neighbours);
         show_shares(self, rank, uses);
         log_edges(self, rank, neighbours);
     }

@@ -20,7 +20,8 @@ typedef struct {
 typedef struct {
     uint64_t serial; /* larger for newer records; 0: there is no record */
     bool silent, failed;
-    p2p_health last, before;            /* before: at the start of the window */
+    p2p_health last, before; /* before: at the start of the window */
+    p2p_statistics statistics, statistics_before;
     double opened;                      /* time of that start */
     bool settled;                       /* a whole window has passed */
     double gradient, encoding, waiting; /* seconds of a round */
@@ -64,6 +65,7 @@ static void
 open_window(node_view *n, double now)
 {
     n->before = n->last;
+    n->statistics_before = n->statistics;
     n->opened = now;
     for (edge_end *e = n->ends; e < n->ends + n->last.neighbours; e++) {
         e->out_before = e->last.bytes_sent;
@@ -86,7 +88,8 @@ static void
 measure(node_view *n, bool simulated, double now)
 {
     const p2p_health *a = &n->before, *b = &n->last;
-    const double rounds = b->round - a->round, passed = b->seconds - a->seconds;
+    const p2p_statistics *from = &n->statistics_before, *to = &n->statistics;
+    const double rounds = b->round - a->round, passed = b->uptime - a->uptime;
     const double seconds = passed > 0 ? passed : now - n->opened;
 
     for (edge_end *e = n->ends; e < n->ends + b->neighbours; e++) {
@@ -95,8 +98,8 @@ measure(node_view *n, bool simulated, double now)
     }
     if (rounds == 0)
         return;
-    n->gradient = (b->compute - a->compute) / rounds;
-    n->encoding = (b->encode + b->decode - a->encode - a->decode) / rounds;
+    n->gradient = (to->compute - from->compute) / rounds;
+    n->encoding = (to->encode + to->decode - from->encode - from->decode) / rounds;
     n->waiting = fmax(0, passed / rounds - (simulated ? 0 : n->gradient + n->encoding));
 }
 
@@ -114,17 +117,19 @@ advance(node_view *n, bool simulated, double now)
 }
 
 void
-swarm_view_take(swarm_view *self, const p2p_health *health, const p2p_neighbour *neighbours, double now)
+swarm_view_take(swarm_view *self, const p2p_health *health, const p2p_statistics *statistics,
+                const p2p_neighbour *neighbours, double now)
 {
     if (health->rank >= self->count || health->neighbours != p2p_topology_at(self->topology, health->rank).degree)
         return;
     node_view *n = &self->nodes[health->rank];
     const bool continues =
-        n->serial > 0 && n->before.running && health->seconds >= n->last.seconds && health->round >= n->last.round;
+        n->serial > 0 && n->before.running && health->uptime >= n->last.uptime && health->round >= n->last.round;
 
     n->serial = ++self->records;
     n->silent = n->failed = false;
     n->last = *health;
+    n->statistics = *statistics;
     for (size_t k = 0; k < health->neighbours; k++)
         n->ends[k].last = neighbours[k];
     if (continues)
@@ -225,7 +230,7 @@ node_json(const node_view *n, const char *state)
     object =
         json_pack("{s:s, s:I, s:o, s:o, s:o}", "state", state, "round", (json_int_t)n->last.round, "gradient",
                   json_number(n->gradient), "encoding", json_number(n->encoding), "waiting", json_number(n->waiting));
-    site_waits_add_json(n->last.waiting, object);
+    site_waits_add_json(n->statistics.waiting, object);
     return object;
 }
 
@@ -286,11 +291,11 @@ static const char *const mean_keys[] = { "seconds",        "objective", "optimal
 enum { MEANS = sizeof mean_keys / sizeof *mean_keys };
 
 static void
-add_record(const p2p_health *h, double sums[MEANS], double counts[MEANS])
+add_record(const p2p_health *h, const p2p_statistics *s, double sums[MEANS], double counts[MEANS])
 {
-    const double values[MEANS] = { h->seconds,          h->local_objective,    h->optimality,
-                                   h->consensus,        (double)h->bytes_sent, h->accuracy,
-                                   h->validation_value, h->validation_accuracy };
+    const double values[MEANS] = { h->uptime,          s->local_objective,    s->optimality,
+                                   h->consensus,       (double)s->bytes_sent, s->accuracy,
+                                   s->validation_loss, s->validation_accuracy };
 
     for (size_t k = 0; k < MEANS; k++) {
         sums[k] += isnan(values[k]) ? 0 : values[k];
@@ -308,7 +313,7 @@ swarm_view_means(const swarm_view *self)
 
     for (const node_view *n = self->nodes; n < self->nodes + self->count; n++)
         if (n->serial > 0 && n->last.running) {
-            add_record(&n->last, sums, counts);
+            add_record(&n->last, &n->statistics, sums, counts);
             least = n->last.round < least ? n->last.round : least;
         }
     if (least == UINT32_MAX)

@@ -14,7 +14,8 @@ swarm_view *swarm_view_new(const p2p_topology *topology, bool simulated);
 void swarm_view_destroy(swarm_view **self);
 
 /** Copy a record that has arrived at the time `now`. A record that does not fit the topology is ignored. */
-void swarm_view_take(swarm_view *self, const p2p_health *health, const p2p_neighbour *neighbours, double now);
+void swarm_view_take(swarm_view *self, const p2p_health *health, const p2p_statistics *statistics,
+                     const p2p_neighbour *neighbours, double now);
 
 typedef enum {
     NODE_SILENT, /* it does not reply to enquiries, but its neighbours may still reach it */

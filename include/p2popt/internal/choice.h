@@ -2,7 +2,7 @@
 #ifndef P2POPT_CHOICE_H
 #define P2POPT_CHOICE_H
 
-#include <p2popt/node.h>
+#include <p2popt/unstable/simulator.h>
 
 #ifdef __cplusplus
 extern "C" {

@@ -15,6 +15,8 @@
 extern "C" {
 #endif
 
+struct p2p_report_details;
+
 /** An opaque monitor for one run. */
 typedef struct p2p_monitor p2p_monitor;
 
@@ -30,10 +32,10 @@ typedef struct {
     double personal_value;     /* mean of the f_i at the personalised models */
     double consensus_distance; /* Frobenius norm of the iterates minus x */
     double residual, seconds;  /* maxima over the reports */
-    /* Means of bits_sent, bytes_out, bits_nominal and vectors_sent over the reports. */
+    /* Means of bits_sent, bytes_sent, bits_nominal and vectors_sent over the reports. */
     double bits, bytes, nominal, vectors;
     /* With config.quality: the training accuracy at x, and the loss and accuracy on the held-out rows. */
-    double accuracy, validation_value, validation_accuracy;
+    double accuracy, validation_loss, validation_accuracy;
     /**
      * The verdict of the latest report or, once the run has ended, of the result. In the latter case,
      * no_better_than is computed from the objective if there is one.
@@ -69,11 +71,13 @@ P2P_API void p2p_monitor_destroy(p2p_monitor **self);
 /**
  * Record a node's report, and call on_round for any round that it completes. Nodes may be in different rounds. A
  * round is skipped if memory for it cannot be allocated. If a node ends without a final report, pass one in which
- * only size, rank and end = P2P_END_FAILED are set.
+ * only rank and end = P2P_END_FAILED are set.
  *
- * @return P2P_OK; P2P_EINVAL if the struct size, a rank or the dimension is wrong; P2P_ENOMEM.
+ * @param details the aggregator shares and the links on standby, or NULL.
+ * @return P2P_OK; P2P_EINVAL if a rank or the dimension is wrong; P2P_ENOMEM.
  */
-P2P_API p2p_status p2p_monitor_report(p2p_monitor *self, const p2p_report *report);
+P2P_API p2p_status p2p_monitor_report(p2p_monitor *self, const p2p_report *report,
+                                      const struct p2p_report_details *details);
 
 /**
  * Return the statistics of the latest complete round, which are owned by self and overwritten by later reports.

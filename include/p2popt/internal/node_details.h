@@ -7,39 +7,19 @@
 #include <p2popt/internal/filter.h>
 #include <p2popt/internal/monitor.h>
 #include <p2popt/internal/verdict_record.h>
+#include <p2popt/solve.h>
 #include <p2popt/unstable/averager.h>
+#include <p2popt/unstable/simulator.h>
 
 #ifdef __cplusplus
 extern "C" {
 #endif
 
-/**
- * Optional settings for tests and the command-line tool, passed as p2p_node_config.details. Any member may be zero.
- */
-typedef struct p2p_node_details {
-    const char *byzantine;    /* attack to simulate; see --attack in p2popt-run(1) */
-    const p2p_filter *filter; /* filter for outgoing vectors; it is copied, and restricts the node to one thread */
-    /**
-     * Preloaded shards, as returned by p2p_data_split for the swarm's `data` and `shard` settings, and borrowed until
-     * the node is destroyed. The node uses the entry for its rank, and reads the file if the array or that entry is
-     * NULL. With shard=own, it also reads the file unless the entry comes from p2p_node_check_successor.
-     */
-    const p2p_data *const *shards;
-    /** 1: the caller has the result of this run and soon stops waiting for neighbours, as the node's log then says. */
-    int has_finished;
-    /** 1: the operator chose the settings, so a file that all nodes share needs no consent and has no limits. */
-    int trusts_settings;
-    /** For p2p_swarm_run with "sim": receives the virtual time from the first connection to the last exit. */
-    double *virtual_seconds;
-} p2p_node_details;
-
-/** What a language binding needs from p2p_solve_in_process, passed as p2p_solve_config.details. p2p_solve ignores it. */
-typedef struct p2p_solve_details {
-    const p2p_swarm *defaults;  /* has the settings that p2p_solve_config.settings overrides; may be NULL */
-    const p2p_sim_links *links; /* NULL: messages and gradients take no virtual time */
-    p2p_report_fn *on_end;      /* receives the final report of each node that has started; may be NULL */
-    size_t rank;                /* on success, receives the node whose x and verdict are returned */
-} p2p_solve_details;
+/** An error status and its message. The message is a copy, so later failures and other threads cannot overwrite it. */
+typedef struct {
+    p2p_status status;
+    char text[508];
+} p2p_error;
 
 /** A link that was put on standby because it is slow. */
 typedef struct {
@@ -48,7 +28,7 @@ typedef struct {
     int is_on_standby;  /* 0: that standby has ended */
 } p2p_slow_link;
 
-/** Additional statistics for the command-line tool, available as p2p_report.details. */
+/** Further information about a report, for the commands and the monitor. */
 typedef struct p2p_report_details {
     /**
      * The influence of this node and of each neighbour in this node's robust aggregator, sorted by rank. The array is
@@ -65,6 +45,90 @@ typedef struct p2p_report_details {
     const p2p_slow_link *slow_links;
     size_t slow_link_count, standby_count;
 } p2p_report_details;
+
+/** Like p2p_report_fn, but also receives the details, which are valid only during the call. */
+typedef void p2p_detailed_report_fn(void *user, const p2p_report *report, const p2p_report_details *details);
+
+/**
+ * A copy of a report that outlives the callback. All its pointers refer to this struct or to memory that it owns, so
+ * do not copy the struct itself. The vectors are not stored: they keep their dimension, but their `data` is NULL.
+ * The arrays of the diagnostics are NULL too.
+ */
+typedef struct {
+    p2p_report report;
+    p2p_statistics statistics;
+    p2p_reported_verdict verdict;
+    void *arrays; /* the lists and the text of the report */
+} p2p_stored_report;
+
+/** Store a report in self, which is zeroed or holds an earlier one. After P2P_ENOMEM, self is unchanged. */
+P2P_API p2p_status p2p_stored_report_set(p2p_stored_report *self, const p2p_report *report);
+/** Free the memory of a stored report, and zero it. */
+P2P_API void p2p_stored_report_clear(p2p_stored_report *self);
+
+/** Callback that runs when the node starts iterating and after each round. */
+typedef void p2p_round_fn(void *user, uint32_t round);
+
+/**
+ * Callback that reports a failure during start-up. After it returns, the node spends up to 10 s trying to notify its
+ * neighbours, so use it to show the error without that delay.
+ */
+typedef void p2p_withdraw_fn(void *user, const char *error);
+
+/**
+ * Callback that answers a query from p2popt-status(1). It runs on the node's thread, at most a few times per second.
+ *
+ * @return a string allocated with malloc, which the library frees, or NULL to send no reply.
+ */
+typedef char *p2p_ask_fn(void *user);
+
+/**
+ * Further settings of a node, for the commands, Python and tests. Any member may be zero, and functions that take the
+ * struct copy it and accept NULL. The callbacks receive p2p_node_config.user.
+ */
+typedef struct {
+    const char *byzantine;    /* attack to simulate; see --attack in p2popt-run(1) */
+    const p2p_filter *filter; /* filter for outgoing vectors; it is copied, and restricts the node to one thread */
+    /**
+     * Preloaded shards, as returned by p2p_data_split for the swarm's `data` and `shard` settings, and borrowed until
+     * the node is destroyed. The node uses the entry for its rank, and reads the file if the array or that entry is
+     * NULL. With shard=own, it also reads the file unless the entry comes from p2p_node_check_successor.
+     */
+    const p2p_data *const *shards;
+    /** 1: the caller has the result of this run and soon stops waiting for neighbours, as the node's log then says. */
+    int has_finished;
+    /** 1: the operator chose the settings, so a file that all nodes share needs no consent and has no limits. */
+    int trusts_settings;
+    /** For p2p_swarm_run with "sim": receives the virtual time from the first connection to the last exit. */
+    double *virtual_seconds;
+    p2p_detailed_report_fn *on_report; /* replaces p2p_node_config.on_report */
+    /* The remaining callbacks are for a single node, so p2p_swarm_run_detailed refuses them. */
+    p2p_round_fn *on_round;
+    p2p_ask_fn *on_ask;           /* NULL: status queries get no reply */
+    p2p_withdraw_fn *on_withdraw; /* NULL: start-up errors go to `on_log` */
+} p2p_node_details;
+
+/** Like p2p_node_new, with further settings. */
+P2P_API p2p_status p2p_node_new_detailed(p2p_node **out, const p2p_node_config *config,
+                                         const p2p_node_details *details);
+
+/** Like p2p_swarm_run, with further settings that apply to all nodes. */
+P2P_API p2p_status p2p_swarm_run_detailed(const p2p_node_config *config, const p2p_node_details *details,
+                                          const char *transport,
+                                          p2p_status (*problem_of)(void *user, size_t rank, p2p_problem **out),
+                                          volatile int *stop);
+
+/** What a language binding needs from p2p_solve_in_process. */
+typedef struct {
+    const p2p_swarm *defaults;  /* has the settings that p2p_solve_config.settings overrides; may be NULL */
+    const p2p_sim_links *links; /* NULL: messages and gradients take no virtual time */
+    p2p_report_fn *on_end;      /* receives the final report of each node that has started; may be NULL */
+    size_t rank;                /* on success, receives the node whose x and verdict are returned */
+} p2p_solve_details;
+
+/** Like p2p_solve_in_process, with further settings and results. */
+P2P_API p2p_status p2p_solve_in_process_detailed(const p2p_solve_config *problem, p2p_solve_details *details,
+                                                 size_t nodes, double *x, p2p_verdict *verdict);
 
 /**
  * Parse an attack spec "ATTACK[:OPTIONS]@NODES", such as "sign-flip:scale=5@3,5-7", and report which nodes it
@@ -100,7 +164,7 @@ P2P_API double *p2p_node_hessian(const p2p_node *self);
  * Tell the neighbours that this node will not start because of `status`, as p2p_node_new does after a local error.
  * Delivery is best effort. For a valid config, p2p_last_error() is preserved.
  */
-P2P_API void p2p_node_withdraw(const p2p_node_config *config, p2p_status status);
+P2P_API void p2p_node_withdraw(const p2p_node_config *config, const p2p_node_details *details, p2p_status status);
 
 /**
  * Return 1 if, as far as it knows so far, the node is in continuous mode and its convergence checks publish models.
@@ -115,7 +179,8 @@ P2P_API int p2p_node_publishes(const p2p_node *self);
  *     node.
  * @return as p2p_node_new; P2P_EREFUSED if the data are incompatible with the swarm.
  */
-P2P_API p2p_status p2p_node_check_successor(p2p_node *self, const p2p_node_config *config, p2p_data **rows);
+P2P_API p2p_status p2p_node_check_successor(p2p_node *self, const p2p_node_config *config,
+                                            const p2p_node_details *details, p2p_data **rows);
 
 /** Appended to the notice about a slow site or link if a straggler timeout would help. */
 #define P2P_PATIENCE_ADVICE "with straggler-timeout=auto, the rounds continue without late neighbours"
@@ -236,7 +301,7 @@ P2P_API int p2p_swarm_survives(const p2p_swarm *swarm, p2p_status status, size_t
  * If the data file is not on this machine, or contains the data of only one site, errors that depend on the
  * unavailable data are not detected. The swarm counts as in use afterwards, so its settings can no longer be changed.
  *
- * @return as p2p_node_new; P2P_ENOTSUP if config->own is set.
+ * @return as p2p_node_new; P2P_ENOTSUP if config->loop is set.
  */
 P2P_API p2p_status p2p_node_check(const p2p_node_config *config);
 

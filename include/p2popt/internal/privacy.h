@@ -20,7 +20,7 @@
 #ifndef P2POPT_PRIVACY_H
 #define P2POPT_PRIVACY_H
 
-#include <p2popt/node.h>
+#include <p2popt/internal/node_details.h>
 
 #ifdef __cplusplus
 extern "C" {

@@ -39,7 +39,7 @@ typedef struct {
 
 /** The coefficient table of a regression. */
 typedef struct {
-    size_t size;       /* sizeof(p2p_statistics) of the library */
+    size_t size;       /* sizeof(p2p_coefficient_table) of the library */
     const char *model; /* such as "logistic regression" */
     const char *ratio; /* "odds ratio" or "rate ratio"; NULL for a linear model */
     const p2p_term *terms;
@@ -49,24 +49,24 @@ typedef struct {
     size_t caveat_count;
     const char *event; /* the modelled class, such as "churned=yes"; NULL if the label is not categorical */
     size_t left_out;   /* number of rows dropped for missing values, over all sites */
-} p2p_statistics;
+} p2p_coefficient_table;
 
 /**
  * Return the coefficient table, which is owned by the model. Return NULL if the model is not a linear, logistic or
  * Poisson regression, has more than 1024 parameters, or was trained on a bundled sample or a LIBSVM file.
  */
-P2P_API const p2p_statistics *p2p_model_statistics(const p2p_model *self);
+P2P_API const p2p_coefficient_table *p2p_model_statistics(const p2p_model *self);
 
 /** Write the terms to a CSV file atomically. Fails with P2P_EIO. */
-P2P_API p2p_status p2p_statistics_write(const p2p_statistics *self, const char *path);
+P2P_API p2p_status p2p_coefficient_table_write(const p2p_coefficient_table *self, const char *path);
 
-#define P2P_STATISTICS_LINE 256
+#define P2P_COEFFICIENT_LINE_MAX 256
 
 /**
  * Format up to `most` terms as a human-readable table, with a newline after every line. The output is truncated to
- * `cap` bytes, including the NUL; P2P_STATISTICS_LINE * (terms + caveats + 6) bytes are sufficient.
+ * `cap` bytes, including the NUL; P2P_COEFFICIENT_LINE_MAX * (terms + caveats + 6) bytes are sufficient.
  */
-P2P_API void p2p_statistics_format(const p2p_statistics *self, size_t most, char *text, size_t cap);
+P2P_API void p2p_coefficient_table_format(const p2p_coefficient_table *self, size_t most, char *text, size_t cap);
 
 #ifdef __cplusplus
 }

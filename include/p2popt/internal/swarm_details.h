@@ -119,6 +119,9 @@ P2P_API p2p_status p2p_swarm_map_paths(p2p_swarm *self, p2p_path_fn *map, void *
 /** Return a node's endpoint, or NULL if it has none. */
 P2P_API const char *p2p_swarm_endpoint(const p2p_swarm *self, size_t rank);
 
+/** Return 1 if only this machine can reach an endpoint: it is ipc://, inproc://, or tcp:// on a loopback address. */
+P2P_API int p2p_endpoint_is_local(const char *endpoint);
+
 /** Return a node's CURVE public key in Z85, or NULL if it has none. */
 P2P_API const char *p2p_swarm_public_key(const p2p_swarm *self, size_t rank);
 
@@ -154,6 +157,12 @@ P2P_API p2p_status p2p_swarm_set_signing_key(p2p_swarm *self, size_t rank, const
  *     use.
  */
 P2P_API p2p_status p2p_swarm_set_node_name(p2p_swarm *self, size_t rank, const char *name);
+
+/**
+ * Append an unnamed node whose key pair this process holds, using p2p_identity_peer and p2p_swarm_add_peer. If
+ * `identity` is NULL, the node has no keys.
+ */
+P2P_API p2p_status p2p_swarm_add_key_pair(p2p_swarm *self, const char *endpoint, const p2p_identity *identity);
 
 /** Derive an identity's public signing key, as 40 characters of Z85 and a NUL. Fails with P2P_EINVAL. */
 P2P_API p2p_status p2p_identity_signing_key(const p2p_identity *self, char key[41]);

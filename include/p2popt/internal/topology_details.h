@@ -76,7 +76,6 @@ P2P_API size_t p2p_topology_diameter(const p2p_topology *self);
  * and lambda_n is 1 - beta.
  */
 typedef struct {
-    size_t size; /* sizeof(p2p_topology_figures) */
     size_t nodes, edges, degree_min, degree_max, diameter;
     int diameter_exact; /* 0 if diameter is only an upper bound; see p2p_topology_diameter */
     double degree_mean;
@@ -98,17 +97,9 @@ typedef struct {
  *
  * Source: Parlett, "The Symmetric Eigenvalue Problem", chapter 13.
  *
- * @return P2P_OK; P2P_ENOTSUP if the iteration did not converge; P2P_EINVAL if out->size is not set; P2P_ENOMEM.
+ * @return P2P_OK; P2P_ENOTSUP if the iteration did not converge; P2P_ENOMEM.
  */
-P2P_API p2p_status p2p_topology_measure_sized(const p2p_topology *self, p2p_topology_figures *out);
-
-/** Set out->size and call p2p_topology_measure_sized. */
-static inline p2p_status
-p2p_topology_measure(const p2p_topology *self, p2p_topology_figures *out)
-{
-    out->size = sizeof *out;
-    return p2p_topology_measure_sized(self, out);
-}
+P2P_API p2p_status p2p_topology_measure(const p2p_topology *self, p2p_topology_figures *out);
 
 /**
  * Find a minimum vertex cut, provided that it has at most `most` nodes. Byzantine nodes that occupy a cut can

@@ -426,7 +426,7 @@ struct p2p_tree_functions;
 
 /** The arguments of p2p_collective_open. Zero the struct, then set the members that you need. */
 typedef struct {
-    size_t size;      /* sizeof(p2p_collective_config); if 0, the members after `power` are ignored */
+    size_t size;      /* sizeof(p2p_collective_config); 0 stands for its size in release 0.11.0 */
     const char *name; /* identifies the collective's state in checkpoints */
     p2p_route route;
     const char *compressor;    /* such as "topk:k=1%" or "identity"; NULL or "": the swarm's compressor */

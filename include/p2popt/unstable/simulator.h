@@ -1,6 +1,6 @@
 /*
- * A discrete-event network simulator that the application steps itself. Unlike p2p_swarm_run, it supports nodes with
- * an application-driven loop.
+ * Discrete-event simulation of a network. p2p_swarm_simulate runs a whole swarm to completion, whereas the
+ * application steps a p2p_simulator itself, which therefore also supports nodes with an application-driven loop.
  *
  * Only p2p_simulator_step advances the virtual clock. A node function that would block returns P2P_EAGAIN
  * immediately, and the application should then step the simulator and retry. The same sequence of calls always
@@ -17,6 +17,39 @@
 #ifdef __cplusplus
 extern "C" {
 #endif
+
+/** The parameters of a simulated network. If all members but `size` are 0, the network is ideal. */
+typedef struct {
+    size_t size;      /* sizeof(p2p_sim_links) */
+    double latency;   /* one-way delay in seconds */
+    double bandwidth; /* bytes per second for each link and direction; 0: unlimited */
+    double compute;   /* seconds per gradient or operator evaluation */
+    double loss;      /* fraction of messages that never arrive */
+    int64_t churn;    /* number of seeded random faults, which kill and restart, pause or isolate a node */
+    double churn_every, churn_for; /* mean interval between faults and mean duration of a fault, in seconds */
+    double line; /* bandwidth per node in bytes per second and direction, shared by its links; 0: unlimited */
+    double cpu;  /* simulated seconds per second of measured CPU time; if positive, timing is not reproducible */
+    double slow; /* makes the last node a straggler by multiplying its `compute` and `cpu`; 0 means 1 */
+    /* The next five members apply to the link between the last node and its first neighbour. */
+    double slow_link; /* multiplies its latency and divides its bandwidth; 0 means 1 */
+    double cut;       /* time in seconds at which it starts to drop all messages; 0: never */
+    /** The duration of the outage (0: permanent) and the period with which it repeats (0: only once), in seconds. */
+    double cut_for, cut_every;
+    int64_t one_way;    /* 1: the outage drops only the messages from the last node */
+    double packet_loss; /* fraction of packets on all links that TCP must retransmit, which delays messages */
+    double node_loss;   /* the same for the links of the last node */
+    int64_t sick_root;  /* 1: `slow` and `node_loss` apply to node 0 instead of the last node */
+} p2p_sim_links;
+
+/**
+ * Run a whole swarm like p2p_swarm_run with the transport "sim", but take the network's parameters from a struct.
+ *
+ * @param links NULL for an ideal network.
+ * @return as p2p_swarm_run; also P2P_EINVAL if a parameter is out of range.
+ */
+P2P_API p2p_status p2p_swarm_simulate(const p2p_node_config *config, const p2p_sim_links *links,
+                                      p2p_status (*problem_of)(void *user, size_t rank, p2p_problem **out),
+                                      volatile int *stop);
 
 /** A simulated network with a virtual clock. */
 typedef struct p2p_simulator p2p_simulator;

@@ -20,18 +20,6 @@ size_of(const char *what, const void *given, size_t least, size_t *size)
 }
 
 p2p_status
-p2pi_sized_read_prefix(const char *what, const void *given, size_t least, void *own, size_t size)
-{
-    size_t theirs = 0;
-
-    P2P_TRY(size_of(what, given, least, &theirs));
-    memset(own, 0, size);
-    memcpy(own, given, theirs < size ? theirs : size);
-    memcpy(own, &size, sizeof size);
-    return P2P_OK;
-}
-
-p2p_status
 p2pi_sized_read(const char *what, const void *given, size_t least, void *own, size_t size)
 {
     size_t theirs = 0;
@@ -41,15 +29,18 @@ p2pi_sized_read(const char *what, const void *given, size_t least, void *own, si
         if (((const char *)given)[i] != 0)
             return p2p_fail(P2P_ENOTSUP, "%s: byte %zu is set, but this library knows only %zu: use a newer one",
                             what, i, size);
-    return p2pi_sized_read_prefix(what, given, least, own, size);
+    memset(own, 0, size);
+    memcpy(own, given, theirs < size ? theirs : size);
+    memcpy(own, &size, sizeof size);
+    return P2P_OK;
 }
 
 p2p_status
-p2pi_sized_write(const char *what, void *given, const void *own, size_t size)
+p2pi_sized_write(const char *what, void *given, size_t least, const void *own, size_t size)
 {
     size_t theirs = 0;
 
-    P2P_TRY(size_of(what, given, sizeof theirs, &theirs));
+    P2P_TRY(size_of(what, given, least, &theirs));
     memset(given, 0, theirs);
     memcpy(given, own, theirs < size ? theirs : size);
     memcpy(given, &theirs, sizeof theirs);

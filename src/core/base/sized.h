@@ -8,7 +8,11 @@
 #include <p2popt/status.h>
 #include <stddef.h>
 
-/** Size of a struct up to the end of a member. */
+/**
+ * The size of a struct up to the end of a member. The minimum size of an installed struct is written with its last
+ * member in release 0.11.0, so that it stays the same when the struct grows. An internal struct uses sizeof, because
+ * its callers are compiled with the library.
+ */
 #define P2PI_SIZE_WITH(type, member) (offsetof(type, member) + sizeof(((type *)0)->member))
 
 /**
@@ -20,10 +24,10 @@
  */
 p2p_status p2pi_sized_read(const char *what, const void *given, size_t least, void *own, size_t size);
 
-/** As p2pi_sized_read, but ignore the bytes after the first `size` instead of requiring them to be 0. */
-p2p_status p2pi_sized_read_prefix(const char *what, const void *given, size_t least, void *own, size_t size);
-
-/** Fill the caller's struct from `own`, preserving its size. Members unknown to the library become 0. P2P_EINVAL. */
-p2p_status p2pi_sized_write(const char *what, void *given, const void *own, size_t size);
+/**
+ * Fill the caller's struct from `own`, preserving its size. Members unknown to the library become 0. Returns
+ * P2P_EINVAL if that size is impossible or below `least`.
+ */
+p2p_status p2pi_sized_write(const char *what, void *given, size_t least, const void *own, size_t size);
 
 #endif

@@ -111,7 +111,7 @@ p2p_method_register(const p2p_method *given)
     p2p_method copy, *table = &copy;
     const p2p_component_info *known;
 
-    P2P_TRY(p2pi_sized_read("method vtable", given, offsetof(p2p_method, compressor), &copy, sizeof copy));
+    P2P_TRY(p2pi_sized_read("method vtable", given, P2PI_SIZE_WITH(p2p_method, conclude), &copy, sizeof copy));
     P2P_TRY(check_table(table));
     for (size_t i = 0; (known = p2pi_method_entry(i)) != NULL; i++)
         if (strcmp(known->name, table->entry.name) == 0)

@@ -39,11 +39,12 @@ p2p_node_copy_iterate(p2p_node *self, p2p_vec x, uint32_t *round)
 }
 
 p2p_status
-p2p_node_health(p2p_node *self, p2p_health *out, p2p_neighbour *neighbours, size_t capacity)
+p2p_node_health(p2p_node *self, p2p_health *out, p2p_statistics *statistics, p2p_neighbour *neighbours,
+                size_t capacity)
 {
     if (self == NULL || out == NULL || (neighbours == NULL && capacity > 0))
         return p2pi_fail_null(__func__);
-    return p2pi_health_record_read(p2pi_machine_health(self->driver.machine), out, neighbours, capacity);
+    return p2pi_health_record_read(p2pi_machine_health(self->driver.machine), out, statistics, neighbours, capacity);
 }
 
 int
@@ -204,7 +205,8 @@ p2p_node_publishes(const p2p_node *self)
 }
 
 p2p_status
-p2p_node_check_successor(p2p_node *self, const p2p_node_config *given, p2p_data **rows)
+p2p_node_check_successor(p2p_node *self, const p2p_node_config *given, const p2p_node_details *details,
+                         p2p_data **rows)
 {
     p2p_node_config config;
 
@@ -213,7 +215,7 @@ p2p_node_check_successor(p2p_node *self, const p2p_node_config *given, p2p_data 
     *rows = NULL;
     P2P_TRY(p2pi_config_take(&config, given));
     P2PI_HOLD_NODE_LOCK(self->node_lock);
-    return p2pi_machine_check_successor(self->driver.machine, &config, rows);
+    return p2pi_machine_check_successor(self->driver.machine, &config, details, rows);
 }
 
 p2p_end

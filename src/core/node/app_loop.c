@@ -79,25 +79,25 @@ is_like(p2p_vec v, p2p_vec x)
 
 /*
  * Validate the buffers that an application's optimiser shares with the method, and attach them to the problem. They
- * apply only to in-place updates. The caller's struct may end before `squares`.
+ * apply only to in-place updates.
  */
 static p2p_status
 take_optimiser(p2p_problem *problem, const p2p_loop_config *own)
 {
     p2p_optimiser_buffers o;
 
-    P2P_TRY(p2pi_sized_read("p2p_optimiser_buffers", own->optimiser, offsetof(p2p_optimiser_buffers, second_moments),
-                            &o, sizeof o));
-    o.size = sizeof o;
+    P2P_TRY(p2pi_sized_read("p2p_optimiser_buffers", own->optimiser,
+                            P2PI_SIZE_WITH(p2p_optimiser_buffers, uses_second_moments), &o, sizeof o));
     if (own->g.data != NULL)
         return p2p_fail(P2P_EINVAL, "application-driven loop: g and optimiser are both set: expected one of them");
     if (o.learning_rates == NULL)
-        return p2p_fail(P2P_EINVAL,
-                        "application-driven loop: optimiser->rates is NULL: expected one number for each layer");
+        return p2p_fail(
+            P2P_EINVAL,
+            "application-driven loop: optimiser->learning_rates is NULL: expected one number for each layer");
     if (!is_like(o.dual, own->x) || (o.second_moments.data != NULL && !is_like(o.second_moments, own->x)))
         return p2p_fail(P2P_EINVAL,
                         "application-driven loop: optimiser->%s does not match x: expected %zu entries of %s",
-                        is_like(o.dual, own->x) ? "squares" : "dual", own->x.dim, p2p_dtype_name(own->x.type));
+                        is_like(o.dual, own->x) ? "second_moments" : "dual", own->x.dim, p2p_dtype_name(own->x.type));
     p2p_problem_set_optimiser(problem, &o);
     return P2P_OK;
 }
@@ -107,7 +107,7 @@ p2pi_app_loop_init(p2pi_app_loop *self, const p2p_loop_config *given)
 {
     p2p_loop_config own;
 
-    P2P_TRY(p2pi_sized_read("p2p_loop_config", given, offsetof(p2p_loop_config, g), &own, sizeof own));
+    P2P_TRY(p2pi_sized_read("p2p_loop_config", given, P2PI_SIZE_WITH(p2p_loop_config, optimiser), &own, sizeof own));
     P2P_TRY(check_vectors(own.x, own.g));
     P2P_TRY(make_problem(self, &own));
     if (own.optimiser != NULL)

@@ -110,7 +110,8 @@ make_components(messenger *self)
 }
 
 void
-p2pi_failed_start_announce(const p2p_node_config *config, p2pi_excuse excuse, const char *error)
+p2pi_failed_start_announce(const p2p_node_config *config, p2p_withdraw_fn *on_withdraw, p2pi_excuse excuse,
+                           const char *error)
 {
     messenger self = { .node = { .swarm = config->swarm,
                                  .values = &config->swarm->values,
@@ -121,8 +122,8 @@ p2pi_failed_start_announce(const p2p_node_config *config, p2pi_excuse excuse, co
                                  .session = 1 + randombytes_uniform(UINT32_MAX) } };
 
     if (self.node.near.degree > 0 && make_components(&self) && open_link(&self, *config) == P2P_OK) {
-        if (config->on_withdraw != NULL)
-            config->on_withdraw(config->user, error);
+        if (on_withdraw != NULL)
+            on_withdraw(config->user, error);
         else if (config->on_log != NULL)
             config->on_log(config->user, P2P_LOG_ERROR, config->rank, error);
         announce(&self, excuse);

@@ -8,13 +8,16 @@
 
 #include "core/node/membership/notices.h"
 
+#include <p2popt/internal/node_details.h>
+
 /**
  * Announce the cause, and wait up to 10 s for the neighbours to acknowledge it. The endpoints and keys in `config`
  * must be valid, and its listen_fd stays open. Errors are ignored. Nothing is sent if the endpoint is in use, since
  * the node may already be running.
  *
- * @param error passed to on_withdraw before the wait, and never sent to other nodes.
+ * @param error passed to on_withdraw or, if that is NULL, logged before the wait, and never sent to other nodes.
  */
-void p2pi_failed_start_announce(const p2p_node_config *config, p2pi_excuse excuse, const char *error);
+void p2pi_failed_start_announce(const p2p_node_config *config, p2p_withdraw_fn *on_withdraw, p2pi_excuse excuse,
+                                const char *error);
 
 #endif

@@ -33,7 +33,7 @@
 static p2p_status
 check_local(const p2p_swarm *swarm, size_t rank, const char *endpoint)
 {
-    if (swarm->values.security != P2PI_SECURITY_NONE || p2pi_endpoint_is_local(endpoint))
+    if (swarm->values.security != P2PI_SECURITY_NONE || p2p_endpoint_is_local(endpoint))
         return P2P_OK;
     return p2p_fail(P2P_EINVAL,
                     "node %zu: %s is open to other machines, but security is none; set security to curve, or to "
@@ -102,7 +102,7 @@ is_local_failure(const p2p_swarm *swarm, p2p_status status)
  * configuration is valid enough to reach them. The original status and error message are preserved.
  */
 static p2p_status
-withdraw(const p2p_node_config *config, p2p_status status, p2pi_excuse excuse)
+withdraw(const p2p_node_config *config, const p2p_node_details *details, p2p_status status, p2pi_excuse excuse)
 {
     char error[1024];
 
@@ -111,7 +111,7 @@ withdraw(const p2p_node_config *config, p2p_status status, p2pi_excuse excuse)
         excuse.cause = p2pi_cause_of(status);
     const bool is_member = p2pi_swarm_layout(config->swarm) == P2P_OK && config->rank < p2p_swarm_size(config->swarm);
     if (is_member && is_local_failure(config->swarm, status) && p2pi_node_check_link(config) == P2P_OK)
-        p2pi_failed_start_announce(config, excuse, error);
+        p2pi_failed_start_announce(config, p2pi_details_of(details).on_withdraw, excuse, error);
     return p2p_fail(status, "%s", error);
 }
 
@@ -120,7 +120,7 @@ withdraw(const p2p_node_config *config, p2p_status status, p2pi_excuse excuse)
  * sockets. A policy failure is announced to the neighbours.
  */
 static p2p_status
-open_link(p2p_node *self, const p2p_node_config *config)
+open_link(p2p_node *self, const p2p_node_config *config, const p2p_node_details *details)
 {
     p2p_status st;
     p2pi_cause cause;
@@ -128,7 +128,7 @@ open_link(p2p_node *self, const p2p_node_config *config)
     P2P_TRY(p2pi_node_check_link(config));
     st = p2pi_machine_apply_policy(self->driver.machine, config, &cause);
     if (st != P2P_OK)
-        return withdraw(config, st, (p2pi_excuse){ .cause = cause });
+        return withdraw(config, details, st, (p2pi_excuse){ .cause = cause });
     st = p2pi_drive_open(&self->driver, config, NULL);
     if (st == P2P_OK)
         return P2P_OK;
@@ -142,14 +142,16 @@ open_link(p2p_node *self, const p2p_node_config *config)
  * other owners (`is_site`), and a hello may overtake the previous session's messages (`overtakes`).
  */
 static p2p_status
-make_machine(p2p_node *self, p2p_node_config config, bool has_sockets, p2pi_excuse *excuse)
+make_machine(p2p_node *self, p2p_node_config config, const p2p_node_details *details, bool has_sockets,
+             p2pi_excuse *excuse)
 {
     p2pi_machine_setup setup = { .session = 1 + randombytes_uniform(UINT32_MAX),
                                  .finished_runs = self->finished_runs,
                                  .separate = true,
                                  .is_site = has_sockets,
                                  .excuse = has_sockets ? excuse : NULL,
-                                 .overtakes = has_sockets };
+                                 .overtakes = has_sockets,
+                                 .details = p2pi_details_of(details) };
 
     if (config.loop != NULL && config.problem != NULL)
         return p2p_fail(P2P_EINVAL, "node: config.loop and config.problem are both set: expected one of them");
@@ -188,7 +190,8 @@ warn_of_replays(const p2p_node_config *config)
  * announces a failure to its neighbours.
  */
 static p2p_status
-set_up(p2p_node *self, const p2p_node_config *config, p2pi_sim *network, uint32_t *finished_runs)
+set_up(p2p_node *self, const p2p_node_config *config, const p2p_node_details *details, p2pi_sim *network,
+       uint32_t *finished_runs)
 {
     p2pi_excuse excuse = { .cause = P2PI_NO_CAUSE };
     p2p_status st;
@@ -201,27 +204,28 @@ set_up(p2p_node *self, const p2p_node_config *config, p2pi_sim *network, uint32_
                         .driver = { .stop = &self->stop, .leave = &self->leave } };
     st = p2pi_node_lock_new(&self->node_lock);
     if (st == P2P_OK)
-        st = make_machine(self, *config, network == NULL, &excuse);
+        st = make_machine(self, *config, details, network == NULL, &excuse);
     if (st == P2P_OK)
         st = p2pi_machine_health_record(self->driver.machine);
     if (st != P2P_OK)
-        return network == NULL ? withdraw(config, st, excuse) : st;
+        return network == NULL ? withdraw(config, details, st, excuse) : st;
     if (network != NULL)
         return p2pi_drive_join(&self->driver, config, network);
     warn_of_replays(config);
-    P2P_TRY(open_link(self, config));
+    P2P_TRY(open_link(self, config, details));
     return config->background ? p2pi_stepping_background(self) : P2P_OK;
 }
 
 p2p_status
-p2pi_node_new(p2p_node **out, const p2p_node_config *config, p2pi_sim *network, uint32_t *finished_runs)
+p2pi_node_new(p2p_node **out, const p2p_node_config *config, const p2p_node_details *details, p2pi_sim *network,
+              uint32_t *finished_runs)
 {
     p2p_node *self = malloc(sizeof *self);
     p2p_status st;
 
     if (self == NULL)
         return p2pi_fail_memory("node", sizeof *self);
-    st = set_up(self, config, network, finished_runs);
+    st = set_up(self, config, details, network, finished_runs);
     if (st != P2P_OK)
         p2p_node_destroy(&self);
     *out = self;
@@ -229,7 +233,13 @@ p2pi_node_new(p2p_node **out, const p2p_node_config *config, p2pi_sim *network, 
 }
 
 p2p_status
-p2p_node_new(p2p_node **out, const p2p_node_config *given)
+p2p_node_new(p2p_node **out, const p2p_node_config *config)
+{
+    return out != NULL ? p2p_node_new_detailed(out, config, NULL) : p2pi_fail_null(__func__);
+}
+
+p2p_status
+p2p_node_new_detailed(p2p_node **out, const p2p_node_config *given, const p2p_node_details *details)
 {
     P2PI_NO_CANCEL;
     p2p_node_config config;
@@ -238,17 +248,17 @@ p2p_node_new(p2p_node **out, const p2p_node_config *given)
         return p2pi_fail_null(__func__);
     *out = NULL;
     P2P_TRY(p2pi_config_take(&config, given));
-    return p2pi_node_new(out, &config, NULL, p2pi_run_count(config.swarm, config.rank));
+    return p2pi_node_new(out, &config, details, NULL, p2pi_run_count(config.swarm, config.rank));
 }
 
 void
-p2p_node_withdraw(const p2p_node_config *given, p2p_status status)
+p2p_node_withdraw(const p2p_node_config *given, const p2p_node_details *details, p2p_status status)
 {
     P2PI_NO_CANCEL;
     p2p_node_config config;
 
     if (p2pi_config_take(&config, given) == P2P_OK)
-        withdraw(&config, status, (p2pi_excuse){ .cause = P2PI_NO_CAUSE });
+        withdraw(&config, details, status, (p2pi_excuse){ .cause = P2PI_NO_CAUSE });
 }
 
 p2p_status

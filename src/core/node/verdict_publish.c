@@ -106,7 +106,7 @@ write_verdict(const p2p_verdict_record *self, const uint32_t *missing, p2p_verdi
     if (self->end != P2P_END_NONE)
         snprintf(v.message, sizeof v.message, "%s",
                  has_outcome ? p2p_verdict_describe(self).s : "the run has ended with an error");
-    return p2pi_sized_write("p2p_verdict", out, &v, sizeof v);
+    return p2pi_sized_write("p2p_verdict", out, P2PI_SIZE_WITH(p2p_verdict, message), &v, sizeof v);
 }
 
 static p2p_status
@@ -114,7 +114,7 @@ write_diagnostics(const p2p_verdict_record *self, const uint32_t *missing, p2p_d
 {
     const int influential = p2p_verdict_influential_site(self);
 
-    if (out->size < P2PI_SIZE_WITH(p2p_diagnostics, capacity))
+    if (out->size < P2PI_SIZE_WITH(p2p_diagnostics, wrong_gradient))
         return p2p_fail(P2P_EINVAL, "p2p_diagnostics: size %zu: expected sizeof of the struct", out->size);
     p2p_diagnostics d = { .size = sizeof d,
                           .participation = out->participation,
@@ -140,7 +140,7 @@ write_diagnostics(const p2p_verdict_record *self, const uint32_t *missing, p2p_d
 
     for (size_t k = 0; k < d.suspect_count; k++)
         d.suspect_entries[k] = self->suspect_entries[k];
-    P2P_TRY(p2pi_sized_write("p2p_diagnostics", out, &d, sizeof d));
+    P2P_TRY(p2pi_sized_write("p2p_diagnostics", out, P2PI_SIZE_WITH(p2p_diagnostics, wrong_gradient), &d, sizeof d));
     for (size_t rank = 0; d.participation != NULL && rank < d.capacity; rank++)
         d.participation[rank] = participation_of(self, missing, rank);
     for (size_t rank = 0; d.influence != NULL && rank < d.capacity; rank++)

@@ -168,8 +168,8 @@ p2p_problem_new_coupled(p2p_problem **out, const p2p_coupled_definition *given, 
         *out = NULL;
     if (out == NULL || given == NULL)
         return p2pi_fail_null(__func__);
-    P2P_TRY(p2pi_sized_read("p2p_coupled_definition", given, P2PI_SIZE_WITH(p2p_coupled_definition, upper), &f,
-                            sizeof f));
+    P2P_TRY(p2pi_sized_read("p2p_coupled_definition", given, P2PI_SIZE_WITH(p2p_coupled_definition, warm_start_count),
+                            &f, sizeof f));
     f.width = f.width > 0 ? f.width : f.shared_count;
     st = check_sizes(&f);
     if (st == P2P_OK)

@@ -106,7 +106,7 @@ p2p_problem_new_custom(p2p_problem **out, const p2p_problem_definition *given, v
     p2p_status st;
 
     *out = NULL;
-    P2P_TRY(p2pi_sized_read("problem vtable", given, P2PI_SIZE_WITH(p2p_problem_definition, gradient), &table,
+    P2P_TRY(p2pi_sized_read("problem vtable", given, P2PI_SIZE_WITH(p2p_problem_definition, upper), &table,
                             sizeof table));
     P2P_TRY(check_table(&table));
     if ((self = calloc(1, sizeof *self)) == NULL)

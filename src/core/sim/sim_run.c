@@ -32,6 +32,7 @@ typedef struct {
 
 struct p2pi_sim_run {
     p2p_node_config config;
+    p2p_node_details details;
     p2pi_problem_of *problem_of;
     p2p_sim_links links;
     p2pi_sim *network;
@@ -92,7 +93,8 @@ make_machine(p2pi_sim_run *self, size_t rank, int resume)
                                        .pool = self->pool,
                                        .board = self->board,
                                        .processor = p2pi_sim_processor(self->network, (uint32_t)rank),
-                                       .earlier = a->session > 0 ? &a->earlier : NULL };
+                                       .earlier = a->session > 0 ? &a->earlier : NULL,
+                                       .details = self->details };
 
     a->session++;
     P2P_TRY(p2pi_machine_new(&a->machine, &config, setup));
@@ -314,8 +316,8 @@ p2pi_problem_from(p2pi_problem_of *problem_of, void *user, size_t rank, p2p_prob
 }
 
 p2p_status
-p2pi_sim_run_new(p2pi_sim_run **out, const p2p_node_config *config, const p2p_sim_links *links,
-                 p2pi_problem_of *problem_of, const volatile int *stop)
+p2pi_sim_run_new_detailed(p2pi_sim_run **out, const p2p_node_config *config, const p2p_node_details *details,
+                          const p2p_sim_links *links, p2pi_problem_of *problem_of, const volatile int *stop)
 {
     static const volatile int never;
     p2pi_sim_run *self;
@@ -327,6 +329,7 @@ p2pi_sim_run_new(p2pi_sim_run **out, const p2p_node_config *config, const p2p_si
     if ((*out = self = calloc(1, sizeof *self)) == NULL)
         return p2pi_fail_memory("sim", sizeof *self);
     self->config = *config;
+    self->details = p2pi_details_of(details);
     self->problem_of = problem_of;
     self->links = *links;
     self->meter = (p2pi_keep_alive_timer){ .send = charge_gradients, .user = self, .is_virtual = true };
@@ -345,7 +348,7 @@ p2pi_sim_run_new(p2pi_sim_run **out, const p2p_node_config *config, const p2p_si
     } else if ((self->actors = calloc(self->count, sizeof *self->actors)) == NULL) {
         st = p2pi_fail_memory("sim", self->count * sizeof *self->actors);
     } else {
-        st = p2pi_board_for(&self->board, p2pi_details_of(config).byzantine, config->swarm->layout->topology);
+        st = p2pi_board_for(&self->board, self->details.byzantine, config->swarm->layout->topology);
         if (st == P2P_OK)
             st = p2pi_pool_new(&self->pool);
         if (st == P2P_OK)
@@ -356,6 +359,13 @@ p2pi_sim_run_new(p2pi_sim_run **out, const p2p_node_config *config, const p2p_si
     if (st != P2P_OK)
         p2pi_sim_run_destroy(out);
     return st;
+}
+
+p2p_status
+p2pi_sim_run_new(p2pi_sim_run **out, const p2p_node_config *config, const p2p_sim_links *links,
+                 p2pi_problem_of *problem_of, const volatile int *stop)
+{
+    return p2pi_sim_run_new_detailed(out, config, NULL, links, problem_of, stop);
 }
 
 void

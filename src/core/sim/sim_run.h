@@ -14,7 +14,10 @@ p2p_status p2pi_problem_from(p2pi_problem_of *problem_of, void *user, size_t ran
 /** The status of a node, with its message. The failure of a Byzantine node does not count. */
 p2p_status p2pi_honest_status(const p2pi_machine *machine);
 
-/** stop: not 0 asks every node to stop; NULL: never. */
+/** details: may be NULL. stop: not 0 asks every node to stop; NULL: never. */
+p2p_status p2pi_sim_run_new_detailed(p2pi_sim_run **out, const p2p_node_config *config,
+                                     const p2p_node_details *details, const p2p_sim_links *links,
+                                     p2pi_problem_of *problem_of, const volatile int *stop);
 p2p_status p2pi_sim_run_new(p2pi_sim_run **out, const p2p_node_config *config, const p2p_sim_links *links,
                             p2pi_problem_of *problem_of, const volatile int *stop);
 void p2pi_sim_run_destroy(p2pi_sim_run **self);
@@ -36,5 +39,9 @@ void p2pi_sim_run_pace(p2pi_sim_run *self, size_t rank, double slowdown, double 
 void p2pi_sim_run_kill(p2pi_sim_run *self, size_t rank);
 /** Restart a killed node, from its newest checkpoint if it has any. */
 p2p_status p2pi_sim_run_revive(p2pi_sim_run *self, size_t rank);
+
+/** As p2p_simulator_node, with further settings, which may be NULL. */
+p2p_status p2pi_simulator_node(p2p_simulator *self, p2p_node **out, const p2p_node_config *config,
+                               const p2p_node_details *details);
 
 #endif

@@ -2,6 +2,7 @@
 #include "core/base/fail.h"
 #include "core/base/host.h"
 #include "core/node/stepping.h"
+#include "core/sim/sim_run.h"
 #include "core/swarm/configuration.h"
 #include "core/swarm/node_config.h"
 
@@ -69,19 +70,24 @@ check_place(const p2p_simulator *self, p2p_swarm *swarm, size_t rank)
 }
 
 p2p_status
-p2p_simulator_node(p2p_simulator *self, p2p_node **out, const p2p_node_config *given)
+p2p_simulator_node(p2p_simulator *self, p2p_node **out, const p2p_node_config *config)
+{
+    return self != NULL && out != NULL ? p2pi_simulator_node(self, out, config, NULL) : p2pi_fail_null(__func__);
+}
+
+p2p_status
+p2pi_simulator_node(p2p_simulator *self, p2p_node **out, const p2p_node_config *given,
+                    const p2p_node_details *details)
 {
     p2p_node_config config;
 
-    if (self == NULL || out == NULL)
-        return p2pi_fail_null(__func__);
     *out = NULL;
     P2P_TRY(p2pi_config_take(&config, given));
     if (p2pi_table_of(&config).audit_log != NULL)
         return p2p_fail(P2P_ENOTSUP,
                         "simulator: config.data->audit_log is for a real site: leave it 0, or use p2p_node_new");
     P2P_TRY(check_place(self, config.swarm, config.rank));
-    P2P_TRY(p2pi_node_new(out, &config, self->network, &self->of[config.rank].finished_runs));
+    P2P_TRY(p2pi_node_new(out, &config, details, self->network, &self->of[config.rank].finished_runs));
     self->topology = config.swarm->layout->hash;
     self->of[config.rank].node = *out;
     (*out)->listed = &self->of[config.rank].node;

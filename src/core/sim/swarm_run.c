@@ -37,15 +37,16 @@ step_uncancelled(p2pi_sim_run *run)
 }
 
 static p2p_status
-run_sim(const p2p_node_config *config, const p2p_sim_links *links, p2pi_problem_of *problem_of, volatile int *stop)
+run_sim(const p2p_node_config *config, const p2p_node_details *details, const p2p_sim_links *links,
+        p2pi_problem_of *problem_of, volatile int *stop)
 {
     P2PI_FLUSHED;
     __attribute__((cleanup(p2pi_sim_run_destroy))) p2pi_sim_run *run = NULL;
-    P2P_TRY(p2pi_sim_run_new(&run, config, links, problem_of, stop));
+    P2P_TRY(p2pi_sim_run_new_detailed(&run, config, details, links, problem_of, stop));
     while (step_uncancelled(run))
         pthread_testcancel();
     const p2pi_sim *network = p2pi_sim_run_network(run);
-    double *seconds = p2pi_details_of(config).virtual_seconds;
+    double *seconds = details->virtual_seconds;
 
     if (seconds != NULL)
         *seconds = p2pi_sim_now(network) + p2pi_sim_connection_seconds(network);
@@ -63,6 +64,7 @@ typedef struct {
 
 typedef struct {
     const p2p_node_config *config;
+    const p2p_node_details *details;
     volatile int *stop;
     volatile int leave;
     void *context;
@@ -73,12 +75,15 @@ typedef struct {
 } crew;
 
 static void
-on_report(void *user, const p2p_report *report)
+on_report(void *user, const p2p_report *report, const p2p_report_details *details)
 {
     crew *c = user;
 
     pthread_mutex_lock(&c->lock);
-    c->config->on_report(c->config->user, report);
+    if (c->details->on_report != NULL)
+        c->details->on_report(c->config->user, report, details);
+    else
+        c->config->on_report(c->config->user, report);
     pthread_mutex_unlock(&c->lock);
 }
 
@@ -93,12 +98,12 @@ on_log(void *user, int level, size_t rank, const char *line)
 }
 
 static void
-on_health(void *user, const p2p_health *health, const p2p_neighbour *neighbours)
+on_health(void *user, const p2p_health *health, const p2p_statistics *statistics, const p2p_neighbour *neighbours)
 {
     crew *c = user;
 
     pthread_mutex_lock(&c->lock);
-    c->config->on_health(c->config->user, health, neighbours);
+    c->config->on_health(c->config->user, health, statistics, neighbours);
     pthread_mutex_unlock(&c->lock);
 }
 
@@ -111,19 +116,20 @@ make_hand(crew *c, size_t rank, p2pi_problem_of *problem_of)
     P2PI_NO_CANCEL;
     hand *h = &c->hands[rank];
     p2p_node_config config = *c->config;
+    p2pi_machine_setup setup = {
+        .session = 1, .board = c->board, .is_in_process = true, .has_no_restarts = true, .details = *c->details
+    };
 
     h->driver = (p2pi_driver){ .limits = c->hands[0].driver.limits, .stop = c->stop, .leave = &c->leave };
     config.rank = rank;
-    config.on_report = c->config->on_report ? on_report : NULL;
+    setup.details.on_report = c->config->on_report || c->details->on_report ? on_report : NULL;
     config.on_log = c->config->on_log ? on_log : NULL;
     config.on_health = c->config->on_health ? on_health : NULL;
     config.user = c;
     if (problem_of != NULL)
         P2P_TRY(p2pi_problem_from(problem_of, c->config->user, rank, &h->problem));
     config.problem = h->problem;
-    P2P_TRY(p2pi_machine_new(
-        &h->driver.machine, &config,
-        (p2pi_machine_setup){ .session = 1, .board = c->board, .is_in_process = true, .has_no_restarts = 1 }));
+    P2P_TRY(p2pi_machine_new(&h->driver.machine, &config, setup));
     if (config.on_health != NULL)
         P2P_TRY(p2pi_machine_health_record(h->driver.machine));
     if (rank == 0)
@@ -196,18 +202,20 @@ run_hands(crew *c)
 }
 
 static p2p_status
-run_threads(const p2p_node_config *config, p2pi_problem_of *problem_of, volatile int *stop)
+run_threads(const p2p_node_config *config, const p2p_node_details *details, p2pi_problem_of *problem_of,
+            volatile int *stop)
 {
     volatile int own_stop = 0;
-    __attribute__((cleanup(clear_crew)))
-    crew c = { .config = config, .stop = stop ? stop : &own_stop, .lock = PTHREAD_MUTEX_INITIALIZER };
+    __attribute__((cleanup(clear_crew))) crew c = {
+        .config = config, .details = details, .stop = stop ? stop : &own_stop, .lock = PTHREAD_MUTEX_INITIALIZER
+    };
     size_t sockets;
 
     P2P_TRY(p2pi_swarm_layout(config->swarm));
     c.count = p2p_topology_size(config->swarm->layout->topology);
     if ((c.hands = calloc(c.count, sizeof *c.hands)) == NULL)
         return p2pi_fail_memory("swarm", c.count * sizeof *c.hands);
-    P2P_TRY(p2pi_board_for(&c.board, p2pi_details_of(config).byzantine, config->swarm->layout->topology));
+    P2P_TRY(p2pi_board_for(&c.board, details->byzantine, config->swarm->layout->topology));
     sockets = c.count + 2 * p2p_topology_edges(config->swarm->layout->topology) + SPARE_SOCKETS;
     P2P_TRY(p2pi_zmq_context(&c.context, sockets, sockets));
     for (size_t i = 0; i < c.count; i++)
@@ -238,7 +246,7 @@ parse_transport(const char *text, p2p_spec *spec, p2p_sim_links *links)
 static p2p_status
 take_links(p2p_sim_links *out, const p2p_sim_links *given)
 {
-    P2P_TRY(p2pi_sized_read("p2p_sim_links", given, sizeof given->size, out, sizeof *out));
+    P2P_TRY(p2pi_sized_read("p2p_sim_links", given, P2PI_SIZE_WITH(p2p_sim_links, sick_root), out, sizeof *out));
     const double values[] = { out->latency,       out->bandwidth,   out->compute,     out->loss,
                               (double)out->churn, out->churn_every, out->churn_for,   out->line,
                               out->cpu,           out->slow,        out->slow_link,   out->cut,
@@ -264,7 +272,7 @@ refuse_open_swarm(const p2p_swarm *swarm)
 
 /* All nodes get the same config, so these members would have no effect. */
 static p2p_status
-refuse_members_of_one_node(const p2p_node_config *config)
+refuse_members_of_one_node(const p2p_node_config *config, const p2p_node_details *details)
 {
     const struct {
         const char *name;
@@ -278,10 +286,10 @@ refuse_members_of_one_node(const p2p_node_config *config)
         { "validation", config->validation != NULL },
         { "listen", config->listen != NULL },
         { "listen_fd", config->listen_fd != 0 },
-        { "on_ask", config->on_ask != NULL },
-        { "on_round", config->on_round != NULL },
+        { "on_ask", details->on_ask != NULL },
+        { "on_round", details->on_round != NULL },
         { "on_model", config->on_model != NULL },
-        { "on_withdraw", config->on_withdraw != NULL },
+        { "on_withdraw", details->on_withdraw != NULL },
         { "data->audit_log", p2pi_table_of(config).audit_log != NULL },
     };
 
@@ -292,23 +300,44 @@ refuse_members_of_one_node(const p2p_node_config *config)
     return P2P_OK;
 }
 
-p2p_status
-p2p_swarm_run(const p2p_node_config *given, const char *transport, const p2p_sim_links *links,
-              p2p_status (*problem_of)(void *user, size_t rank, p2p_problem **out), volatile int *stop)
+/* `links` overrides the parameters in `transport`, unless it is NULL. */
+static p2p_status
+run(const p2p_node_config *given, p2p_node_details details, const char *transport, const p2p_sim_links *links,
+    p2pi_problem_of *problem_of, volatile int *stop)
 {
     p2p_node_config config;
     p2p_sim_links parsed;
     p2p_spec spec;
 
     if (transport == NULL)
-        return p2pi_fail_null(__func__);
+        return p2pi_fail_null("p2p_swarm_run");
     P2P_TRY(p2pi_config_take(&config, given));
-    P2P_TRY(refuse_members_of_one_node(&config));
+    P2P_TRY(refuse_members_of_one_node(&config, &details));
     P2P_TRY(refuse_open_swarm(config.swarm));
     P2P_TRY(parse_transport(transport, &spec, &parsed));
     if (links != NULL)
         P2P_TRY(take_links(&parsed, links));
     if (spec.traits & P2P_SPEC_SIMULATED)
-        return run_sim(&config, &parsed, problem_of, stop);
-    return run_threads(&config, problem_of, stop);
+        return run_sim(&config, &details, &parsed, problem_of, stop);
+    return run_threads(&config, &details, problem_of, stop);
+}
+
+p2p_status
+p2p_swarm_run(const p2p_node_config *config, const char *transport, p2pi_problem_of *problem_of, volatile int *stop)
+{
+    return run(config, p2pi_details_of(NULL), transport, NULL, problem_of, stop);
+}
+
+p2p_status
+p2p_swarm_run_detailed(const p2p_node_config *config, const p2p_node_details *details, const char *transport,
+                       p2pi_problem_of *problem_of, volatile int *stop)
+{
+    return run(config, p2pi_details_of(details), transport, NULL, problem_of, stop);
+}
+
+p2p_status
+p2p_swarm_simulate(const p2p_node_config *config, const p2p_sim_links *links, p2pi_problem_of *problem_of,
+                   volatile int *stop)
+{
+    return run(config, p2pi_details_of(NULL), "sim", links, problem_of, stop);
 }

@@ -12,7 +12,7 @@ p2pi_config_take(p2p_node_config *out, const p2p_node_config *config)
 {
     if (config == NULL)
         return p2pi_fail_null("node");
-    P2P_TRY(p2pi_sized_read("p2p_node_config", config, offsetof(p2p_node_config, rank), out, sizeof *out));
+    P2P_TRY(p2pi_sized_read("p2p_node_config", config, P2PI_SIZE_WITH(p2p_node_config, user), out, sizeof *out));
     P2P_TRY(p2pi_table_config_read(out, &(p2p_data_config){ 0 }));
     if (sodium_init() < 0)
         return p2p_fail(P2P_EIO, "libsodium cannot be initialised");

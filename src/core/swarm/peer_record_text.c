@@ -5,6 +5,7 @@
 #include "core/swarm/peer_record_text.h"
 
 #include "core/base/fail.h"
+#include "core/base/host.h"
 #include "core/base/span.h"
 #include "core/swarm/configuration.h"
 
@@ -14,16 +15,6 @@
 #include <zmq.h>
 
 #define ALPHANUMERIC "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
-
-p2p_status
-p2pi_swarm_add_peer_record(p2p_swarm *swarm, const p2p_peer *record)
-{
-    const size_t rank = swarm->count;
-
-    P2P_TRY(p2p_swarm_add(swarm, record->endpoint, record->public_key));
-    P2P_TRY(p2p_swarm_set_signing_key(swarm, rank, record->signing_key));
-    return record->name[0] != '\0' ? p2p_swarm_set_node_name(swarm, rank, record->name) : P2P_OK;
-}
 
 /* Returns false if the text does not fit. It may be NULL. */
 static bool
@@ -88,7 +79,8 @@ check(const p2p_peer *record)
     p2p_swarm *trial;
     p2p_status st;
 
-    if (!consists_of(record->endpoint, ".:/_-[]%") || strncmp(record->endpoint, "ipc:", 4) == 0)
+    if (record->endpoint[0] == '\0' || !consists_of(record->endpoint, ".:/_-[]%") ||
+        strncmp(record->endpoint, "ipc:", 4) == 0)
         return p2p_fail(P2P_EINVAL, "the endpoint is invalid: expected tcp://HOST:PORT, relay://HOST:PORT or nat");
     if (!has_usable_host(record->endpoint))
         return p2p_fail(P2P_EINVAL,
@@ -98,21 +90,40 @@ check(const p2p_peer *record)
         return p2p_fail(P2P_EINVAL, "a key is invalid: expected 40 characters of Z85");
     st = p2p_swarm_new(&trial);
     if (st == P2P_OK)
-        st = p2pi_swarm_add_peer_record(trial, record);
+        st = p2p_swarm_add_peer(trial, record);
     p2p_swarm_destroy(&trial);
     return st;
 }
 
 p2p_status
-p2pi_peer_record_make(p2p_peer *out, const char *name, const char *endpoint, const p2p_identity *identity)
+p2p_identity_peer(const p2p_identity *self, const char *name, const char *endpoint, p2p_peer *out)
 {
+    if (self == NULL || out == NULL)
+        return p2pi_fail_null(__func__);
     memset(out, 0, sizeof *out);
     if (!copy(out->name, sizeof out->name, name))
         return p2p_fail(P2P_EINVAL, "name \"%.40s...\": expected at most %d bytes", name, P2P_NAME_MAX - 1);
     if (!copy(out->endpoint, sizeof out->endpoint, endpoint))
         return p2p_fail(P2P_EINVAL, "endpoint \"%.40s...\": expected at most 255 bytes", endpoint);
-    memcpy(out->public_key, identity->public_key, 40);
-    P2P_TRY(p2p_identity_signing_key(identity, out->signing_key));
+    memcpy(out->public_key, self->public_key, 40);
+    return p2p_identity_signing_key(self, out->signing_key);
+}
+
+p2p_status
+p2p_swarm_add_key_pair(p2p_swarm *self, const char *endpoint, const p2p_identity *identity)
+{
+    p2p_peer peer;
+
+    if (identity == NULL)
+        return p2p_swarm_add(self, endpoint, NULL);
+    P2P_TRY(p2p_identity_peer(identity, NULL, endpoint, &peer));
+    return p2p_swarm_add_peer(self, &peer);
+}
+
+p2p_status
+p2pi_peer_record_make(p2p_peer *out, const char *name, const char *endpoint, const p2p_identity *identity)
+{
+    P2P_TRY(p2p_identity_peer(identity, name, endpoint, out));
     return check(out);
 }
 

@@ -13,7 +13,7 @@
 /** Bytes of the longest line, with its NUL. */
 enum { P2PI_PEER_RECORD_TEXT = sizeof(p2p_peer) };
 
-/** Create this node's peer record. name may be NULL. P2P_EINVAL, P2P_ENOMEM. */
+/** As p2p_identity_peer, and check that other machines would accept the record. P2P_EINVAL, P2P_ENOMEM. */
 p2p_status p2pi_peer_record_make(p2p_peer *out, const char *name, const char *endpoint, const p2p_identity *identity);
 
 /** Returns true if the keys and the endpoints are equal. */
@@ -24,8 +24,6 @@ void p2pi_peer_record_format(const p2p_peer *record, char text[P2PI_PEER_RECORD_
 /** Read and check a line from outside. It needs no NUL. P2P_EPROTO, P2P_ENOMEM. */
 p2p_status p2pi_peer_record_parse(p2p_peer *out, const char *text, size_t len);
 
-/** Append a node. Errors: as p2p_swarm_add and p2p_swarm_set_node_name. */
-p2p_status p2pi_swarm_add_peer_record(p2p_swarm *swarm, const p2p_peer *record);
 /** Get a node's peer record. Fields missing from the configuration are "". */
 void p2pi_swarm_peer_record(const p2p_swarm *swarm, size_t rank, p2p_peer *out);
 /**

@@ -17,7 +17,7 @@ share_host(const char *a, const char *b)
 {
     const char *port = a != NULL ? strrchr(a, ':') : NULL;
 
-    if (a == NULL || b == NULL || p2pi_endpoint_is_local(b))
+    if (a == NULL || b == NULL || p2p_endpoint_is_local(b))
         return true;
     return port != NULL && !p2pi_endpoint_is_relay(a) && strncmp(a, b, (size_t)(port - a) + 1) == 0;
 }

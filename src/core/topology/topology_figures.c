@@ -2,8 +2,6 @@
 #include "core/topology/graph.h"
 #include "core/topology/schedule.h"
 
-#include "core/base/sized.h"
-
 #include <p2popt/internal/topology_details.h>
 
 /* If W changes, the long-run rate and a bound on I - W replace its eigenvalues. */
@@ -20,7 +18,7 @@ measure_schedule(const p2p_topology *self, double *gap, double *beta)
 }
 
 p2p_status
-p2p_topology_measure_sized(const p2p_topology *self, p2p_topology_figures *out)
+p2p_topology_measure(const p2p_topology *self, p2p_topology_figures *out)
 {
     p2p_topology_figures f = { .nodes = self->nodes, .edges = self->edges, .gap = 1, .beta = 1 };
 
@@ -42,5 +40,6 @@ p2p_topology_measure_sized(const p2p_topology *self, p2p_topology_figures *out)
     f.degree_mean = 2.0 * (double)self->edges / (double)self->nodes;
     f.diameter = self->diameter;
     f.diameter_exact = self->diameter_exact;
-    return p2pi_sized_write("topology figures", out, &f, sizeof f);
+    *out = f;
+    return P2P_OK;
 }

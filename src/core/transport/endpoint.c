@@ -48,8 +48,8 @@ after(const char *text, const char *prefix)
  * Returns true if only this machine can reach the endpoint. A prefix proves nothing: 127.example.org is a name, and
  * ZeroMQ connects to the address after a semicolon.
  */
-bool
-p2pi_endpoint_is_local(const char *endpoint)
+int
+p2p_endpoint_is_local(const char *endpoint)
 {
     const char *rest;
 

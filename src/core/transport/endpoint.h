@@ -2,6 +2,7 @@
 #ifndef P2PI_ENDPOINT_H
 #define P2PI_ENDPOINT_H
 
+#include <p2popt/internal/swarm_details.h>
 #include <stdbool.h>
 
 /** The valid forms, for error messages. */
@@ -13,9 +14,6 @@ bool p2pi_endpoint_is(const char *text);
 bool p2pi_endpoint_is_relay(const char *endpoint);
 /** Returns true if the node accepts no connections: its endpoint is "nat" or a relay. endpoint may be NULL. */
 bool p2pi_endpoint_is_outbound(const char *endpoint);
-/** Returns true if only this machine can reach the endpoint. */
-bool p2pi_endpoint_is_local(const char *endpoint);
-
 /** Returns true if the endpoint connects threads of one process. */
 bool p2pi_endpoint_is_in_process(const char *endpoint);
 

@@ -6,7 +6,7 @@
 
 #include "core/base/spec_reader.h"
 
-#include <p2popt/node.h>
+#include <p2popt/unstable/simulator.h>
 
 static const p2p_option sim_options[] = {
     { "latency", P2P_OPT_TIME, "0", "0", "1d", "one-way delay between two nodes", offsetof(p2p_sim_links, latency) },

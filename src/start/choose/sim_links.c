@@ -20,5 +20,5 @@ p2p_sim_links_parse(const char *spec, p2p_sim_links *out)
         return p2p_fail(P2P_EINVAL, "expected sim");
     P2P_TRY(
         p2p_options_parse("transport", parsed.row, strchr(spec, ':') != NULL ? strchr(spec, ':') + 1 : "", &links));
-    return p2pi_sized_write("p2p_sim_links", out, &links, sizeof links);
+    return p2pi_sized_write("p2p_sim_links", out, sizeof links, &links, sizeof links);
 }

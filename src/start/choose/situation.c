@@ -294,8 +294,7 @@ p2pi_situation_find(p2pi_situation *out, const p2p_swarm *swarm, const p2p_choic
                              .samples = ASSUMED_SAMPLES,
                              .row_entries = ASSUMED_DIM,
                              .facts = p2pi_plan_facts(swarm, NULL) | P2PI_RUN_CHOICE };
-    P2P_TRY(
-        p2pi_sized_read("p2p_choice", choice, P2PI_SIZE_WITH(p2p_choice, reason), &out->choice, sizeof out->choice));
+    P2P_TRY(p2pi_sized_read("p2p_choice", choice, sizeof(p2p_choice), &out->choice, sizeof out->choice));
     if (out->choice.nodes == 0)
         return p2p_fail(P2P_EINVAL, "p2p_choice: 0 nodes: expected at least 1");
     if (out->choice.problem != NULL)

@@ -60,8 +60,8 @@ make_peer_record(start *self)
 
     P2P_TRY(p2pi_listener_open(&launch->listen_fd, endpoint, launch->interface, launch->coordinator));
     P2P_TRY(p2p_identity_new(&launch->identity));
-    if (self->meeting.endpoint[0] != '\0' && launch->interface == NULL && p2pi_endpoint_is_local(endpoint) &&
-        !p2pi_endpoint_is_local(self->meeting.endpoint))
+    if (self->meeting.endpoint[0] != '\0' && launch->interface == NULL && p2p_endpoint_is_local(endpoint) &&
+        !p2p_endpoint_is_local(self->meeting.endpoint))
         return p2p_fail(
             P2P_EIO,
             "this machine has no network address: connect it, or give the interface lo if all ranks run here");
@@ -114,7 +114,7 @@ exchange_peer_records(start *self)
              ? p2pi_meeting_address_peer_records(&self->meeting, &self->own, self->note, records)
              : p2pi_gather_peer_records(&self->group, &self->own, self->note, records);
     for (size_t rank = 0; st == P2P_OK && rank < self->group.nodes; rank++)
-        st = p2pi_swarm_add_peer_record(self->swarm, &records[rank]);
+        st = p2p_swarm_add_peer(self->swarm, &records[rank]);
     self->swarm->is_launched = 1;
     free(records);
     return st;
@@ -214,7 +214,7 @@ p2p_swarm_copy_nodes(p2p_swarm *swarm, const p2p_swarm *from)
         p2p_peer record;
 
         p2pi_swarm_founder(from, rank, &record);
-        P2P_TRY(p2pi_swarm_add_peer_record(swarm, &record));
+        P2P_TRY(p2p_swarm_add_peer(swarm, &record));
     }
     swarm->is_launched = from->is_launched;
     return p2pi_seats_copy(swarm, from);

@@ -160,5 +160,5 @@ p2p_launcher_find(p2p_launcher *out)
         P2P_TRY(find_torchrun(&self));
     else
         P2P_TRY(p2pi_variable("PMIX_RANK") != NULL ? find_pmix(&self) : check_leftovers());
-    return p2pi_sized_write("p2p_launcher", out, &self, sizeof self);
+    return p2pi_sized_write("p2p_launcher", out, sizeof self, &self, sizeof self);
 }

@@ -203,7 +203,7 @@ p2pi_offer_open(p2p_swarm **out, const char *text, const char *data, const p2p_p
     if (st == P2P_OK && data != NULL)
         st = insert_path(*out, data);
     for (size_t rank = 0; rank < nodes && st == P2P_OK; rank++)
-        st = records != NULL ? p2pi_swarm_add_peer_record(*out, &records[rank]) : p2p_swarm_add(*out, NULL, NULL);
+        st = records != NULL ? p2p_swarm_add_peer(*out, &records[rank]) : p2p_swarm_add(*out, NULL, NULL);
     if (st != P2P_OK)
         p2p_swarm_destroy(out);
     return st;

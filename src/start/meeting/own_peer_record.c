@@ -147,7 +147,7 @@ guess_host(char host[P2PI_ADDRESS_TEXT], const p2p_invitation_config *m, const c
     p2pi_resolver resolver = { 0 };
     p2pi_address inviter = { .host = "" };
 
-    if (address != NULL && p2pi_endpoint_is_local(address)) {
+    if (address != NULL && p2p_endpoint_is_local(address)) {
         strcpy(host, strchr(address, '[') != NULL ? "[::1]" : "127.0.0.1");
         return P2P_OK;
     }

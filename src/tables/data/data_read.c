@@ -344,7 +344,7 @@ read_alone(p2p_data **out, p2pi_scan *s, const p2p_shard *shard, const p2pi_shar
 static p2p_status
 take_shard(p2p_shard *swarm, p2p_shard *out, p2pi_shard_rule *rule, const p2p_shard *given)
 {
-    P2P_TRY(p2pi_sized_read("shard", given, P2PI_SIZE_WITH(p2p_shard, rank), swarm, sizeof *swarm));
+    P2P_TRY(p2pi_sized_read("shard", given, P2PI_SIZE_WITH(p2p_shard, rule), swarm, sizeof *swarm));
     P2P_TRY(p2pi_partition_check(swarm->rule, rule));
     *out = *swarm;
     if (out->rank == P2P_ALL_RANKS) {

@@ -22,7 +22,7 @@ p2pi_schema_take(p2p_schema *out, const p2p_schema *given)
 {
     size_t features = 0;
 
-    P2P_TRY(p2pi_sized_read("schema", given, P2PI_SIZE_WITH(p2p_schema, missing), out, sizeof *out));
+    P2P_TRY(p2pi_sized_read("schema", given, P2PI_SIZE_WITH(p2p_schema, site_names), out, sizeof *out));
     for (size_t i = 0; i < out->column_count; i++) {
         if (!is_valid(&out->columns[i], out->columns))
             return p2p_fail(P2P_EINVAL,

@@ -62,7 +62,7 @@ p2p_model_describe(const p2p_model *self)
     return &self->info;
 }
 
-const p2p_statistics *
+const p2p_coefficient_table *
 p2p_model_statistics(const p2p_model *self)
 {
     return self != NULL ? self->statistics : NULL;
@@ -75,7 +75,7 @@ take_training(p2p_training *own, const p2p_training *given, const p2p_problem *p
 {
     *own = (p2p_training){ .value = NAN };
     if (given != NULL)
-        P2P_TRY(p2pi_sized_read("p2p_training", given, P2PI_SIZE_WITH(p2p_training, rounds), own, sizeof *own));
+        P2P_TRY(p2pi_sized_read("p2p_training", given, sizeof(p2p_training), own, sizeof *own));
     if (problem != NULL && own->problem == NULL)
         own->problem = p2p_problem_spec(problem);
     if (problem != NULL && own->nodes == 0)

@@ -28,8 +28,8 @@ struct p2p_model {
     p2pi_predictor predictor;
     p2p_schema schema;
     p2p_model_info info;
-    const p2p_statistics *statistics; /* NULL: none */
-    const char *data_spec;            /* of the training; NULL: unknown */
+    const p2p_coefficient_table *statistics; /* NULL: none */
+    const char *data_spec;                   /* of the training; NULL: unknown */
 };
 
 #endif

@@ -512,12 +512,11 @@ p2p_table_choose(p2p_table_choice *choice)
     if ((self = calloc(1, sizeof *self)) == NULL)
         return p2pi_fail_memory("table", sizeof *self);
     self->origin.copy = -1;
-    st = p2pi_sized_read("choice", choice, P2PI_SIZE_WITH(p2p_table_choice, reasons), &self->choice,
-                         sizeof self->choice);
+    st = p2pi_sized_read("choice", choice, sizeof(p2p_table_choice), &self->choice, sizeof self->choice);
     if (st == P2P_OK)
         st = choose_specs(self);
     if (st == P2P_OK)
-        st = p2pi_sized_write("choice", choice, &self->choice, sizeof self->choice);
+        st = p2pi_sized_write("choice", choice, sizeof *choice, &self->choice, sizeof self->choice);
     p2pi_survey_close(&self->survey);
     p2pi_origin_close(&self->origin);
     free(self);

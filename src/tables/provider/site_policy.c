@@ -27,7 +27,7 @@ p2pi_site_policy_open(p2pi_tables *self, const p2p_node_config *config)
 {
     const p2p_swarm *swarm = config->swarm;
     const bool is_site = self->provider->setup.is_site, is_own = swarm->values.shard.traits & P2P_SPEC_OWN_TABLES;
-    const bool is_trusted = swarm->path == NULL || swarm->is_launched || p2pi_details_of(config).trusts_settings;
+    const bool is_trusted = swarm->path == NULL || swarm->is_launched || self->provider->setup.trusts_settings;
 
     self->site.guards_shared_file = is_site && !is_trusted && p2p_swarm_shares_user_file(swarm);
     return p2pi_site_limits_read(&self->site.limits, config, (is_site && is_own) || self->site.guards_shared_file);

@@ -49,7 +49,7 @@ write_result(p2p_objective *self, const p2pi_solver_progress *progress, const do
         result.converged = result.residual <= config->tolerance;
     else
         result.converged = config->iterations == 0 || progress->done < config->iterations;
-    return p2pi_sized_write("p2p_solver_result", out, &result, sizeof result);
+    return p2pi_sized_write("p2p_solver_result", out, sizeof result, &result, sizeof result);
 }
 
 /*
@@ -83,8 +83,8 @@ p2p_objective_solve(p2p_objective *self, const p2p_solver_config *config, double
     if (self == NULL || x == NULL)
         return p2pi_fail_null(__func__);
     if (config != NULL)
-        P2P_TRY(p2pi_sized_read("p2p_solver_config", config, P2PI_SIZE_WITH(p2p_solver_config, user),
-                                &progress.config, sizeof progress.config));
+        P2P_TRY(p2pi_sized_read("p2p_solver_config", config, sizeof(p2p_solver_config), &progress.config,
+                                sizeof progress.config));
     if (!(progress.config.tolerance >= 0))
         return p2p_fail(P2P_EINVAL, "solver: tolerance %g: expected at least 0", progress.config.tolerance);
     if (self->mean.count == 0)

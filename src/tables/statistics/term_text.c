@@ -45,7 +45,7 @@ put_term(FILE *stream, const p2p_term *term)
 }
 
 p2p_status
-p2p_statistics_write(const p2p_statistics *self, const char *path)
+p2p_coefficient_table_write(const p2p_coefficient_table *self, const char *path)
 {
     p2pi_new_file file;
 
@@ -61,7 +61,7 @@ p2p_statistics_write(const p2p_statistics *self, const char *path)
 /* ---- text */
 
 typedef struct {
-    const p2p_statistics *table;
+    const p2p_coefficient_table *table;
     char *text;
     size_t cap;
     int name_width;
@@ -107,7 +107,7 @@ number_text(double value, bool is_ratio)
 static void
 add_heading(const page *self)
 {
-    const p2p_statistics *t = self->table;
+    const p2p_coefficient_table *t = self->table;
 
     ADD(self, "%.40s\n", t->model);
     if (t->event != NULL)
@@ -137,7 +137,7 @@ add_term(const page *self, const p2p_term *term)
 }
 
 void
-p2p_statistics_format(const p2p_statistics *table, size_t most, char *text, size_t cap)
+p2p_coefficient_table_format(const p2p_coefficient_table *table, size_t most, char *text, size_t cap)
 {
     page self = { .table = table, .text = text, .cap = cap, .name_width = (int)strlen("term") };
     const size_t terms = table != NULL ? table->term_count : 0, count = most < terms ? most : terms;

@@ -107,7 +107,7 @@ p2p_status
 open_own(application *self)
 {
     self->config.loop = &self->own;
-    return p2p_node_new(&self->node, &self->config);
+    return p2p_node_new_detailed(&self->node, &self->config, &self->details);
 }
 
 p2p_status
@@ -115,7 +115,7 @@ open_callback(application *self)
 {
     const p2p_status st = problem_of(NULL, self->config.rank, &self->config.problem);
 
-    return st == P2P_OK ? p2p_node_new(&self->node, &self->config) : st;
+    return st == P2P_OK ? p2p_node_new_detailed(&self->node, &self->config, &self->details) : st;
 }
 
 void

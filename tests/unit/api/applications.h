@@ -16,6 +16,7 @@ enum { NODES = 3, LAYERS = 3, WIDTH = 8, DIM = LAYERS * WIDTH };
 
 typedef struct {
     p2p_node_config config; /* its user is this struct */
+    p2p_node_details details;
     p2p_loop_config own;
     p2p_problem_definition table;
     p2p_node *node;

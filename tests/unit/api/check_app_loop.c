@@ -23,14 +23,14 @@ simulate_callbacks(void)
 {
     const p2p_node_config config = { .size = sizeof config, .swarm = swarm, .on_report = keep_solution };
 
-    return p2p_swarm_run(&config, "sim", NULL, problem_of, NULL);
+    return p2p_swarm_run(&config, "sim", problem_of, NULL);
 }
 
 static void
 check_solutions(const char *method)
 {
     for (size_t i = 0; i < NODES; i++) {
-        ck_assert_msg(apps[i].event.end == P2P_END_ROUNDS, "%s: %s", method, apps[i].event.error.text);
+        ck_assert_msg(apps[i].event.end == P2P_END_ROUNDS, "%s: %s", method, apps[i].event.message);
         ck_assert_msg(memcmp(apps[i].x, expected[i], sizeof *expected) == 0, "%s: node %zu differs", method, i);
     }
 }
@@ -129,7 +129,7 @@ START_TEST(the_messages_of_many_parts_fit_into_the_queues)
 {
     DESCRIBE("method", "gt", "rounds", "3", "chunk-size", "1");
     apps->config.on_log = expect_no_warning;
-    ck_ok(p2p_swarm_run(&apps->config, "inproc", NULL, problem_of_many_layers, NULL));
+    ck_ok(p2p_swarm_run(&apps->config, "inproc", problem_of_many_layers, NULL));
 }
 END_TEST
 
@@ -167,7 +167,7 @@ health_of(application *self)
 {
     p2p_health health = { .size = sizeof health };
 
-    ck_ok(p2p_node_health(self->node, &health, NULL, 0));
+    ck_ok(p2p_node_health(self->node, &health, NULL, NULL, 0));
     return health;
 }
 
@@ -180,7 +180,7 @@ pause_once(application *self)
     if (self != apps || self->event.round != 5)
         return;
     memcpy(before, self->x, sizeof before);
-    for (const double end = health_of(self).seconds + 3; health_of(self).seconds < end;)
+    for (const double end = health_of(self).uptime + 3; health_of(self).uptime < end;)
         poll(NULL, 0, 20);
     ck_assert_mem_eq(before, self->x, sizeof before);
 }
@@ -221,12 +221,12 @@ descend(application *self)
         self->x[i] -= 0.25 * self->g[i];
 }
 
-/* The shortened struct has no gradient buffer, which tells the node that the application updates x itself. */
+/* The missing gradient buffer tells the node that the application updates x itself. */
 START_TEST(a_custom_optimiser_updates_x_in_place)
 {
     DESCRIBE("method", "cold:step=1", "rounds", "300");
     for (size_t i = 0; i < NODES; i++)
-        apps[i].own.size = offsetof(p2p_loop_config, g);
+        apps[i].own.g = (p2p_vec){ 0 };
     open_all(open_own);
     train_all(descend);
     for (size_t i = 0; i < NODES; i++)
@@ -285,7 +285,7 @@ START_TEST(single_layers_give_the_same_result)
         open_all(open_in_place);
         train_all(by_layers ? descend_by_layers : descend);
         for (size_t i = 0; i < NODES; i++) {
-            ck_assert_msg(apps[i].event.end == P2P_END_ROUNDS, "%s", apps[i].event.error.text);
+            ck_assert_msg(apps[i].event.end == P2P_END_ROUNDS, "%s", apps[i].event.message);
             if (!by_layers)
                 memcpy(at_once[i], apps[i].x, sizeof *at_once);
             ck_assert_mem_eq(apps[i].x, at_once[i], sizeof *at_once);
@@ -460,12 +460,14 @@ END_TEST
 START_TEST(time_in_the_application_counts_as_computing)
 {
     p2p_health health = { .size = sizeof health };
+    p2p_statistics statistics = { .size = sizeof statistics };
 
     DESCRIBE("rounds", "5");
     open_all(open_own);
     run_until(UINT32_MAX);
-    ck_ok(p2p_node_health(apps->node, &health, NULL, 0));
-    ck_assert(health.compute > 0 && health.compute < health.seconds);
+    ck_ok(p2p_node_health(apps->node, &health, &statistics, NULL, 0));
+    ck_assert(statistics.compute > 0 && statistics.compute < health.uptime);
+    ck_assert(statistics.seconds <= health.uptime && statistics.vectors_sent > 0);
 }
 END_TEST
 

@@ -98,7 +98,7 @@ START_TEST(gradients_are_computed_only_in_rounds)
     static const char *const methods[] = { "cold", "gt", "dyna-cold:decay=0.99" };
 
     DESCRIBE("method", methods[_i], "rounds", "10");
-    apps->config.on_round = check_no_gradient_yet;
+    apps->details.on_round = check_no_gradient_yet;
     open_all(open_callback);
     run_until(UINT32_MAX);
     ck_assert_uint_eq(apps->gradients, _i == 0 ? 10 : 11);
@@ -146,7 +146,7 @@ START_TEST(a_destroyed_node_informs_its_neighbours)
     p2p_node_destroy(&apps->node);
     ck_assert_int_eq(calls, 0);
     run_until(UINT32_MAX);
-    ck_ok(p2p_node_health(apps[1].node, &health, &first, 1));
+    ck_ok(p2p_node_health(apps[1].node, &health, NULL, &first, 1));
     ck_assert_int_eq(health.end, P2P_END_ROUNDS);
     ck_assert_str_eq(first.reason, "it has left");
 }
@@ -195,7 +195,7 @@ run(void *transport)
 {
     pthread_cleanup_push(note_flushing, NULL);
     if (transport != NULL)
-        p2p_swarm_run(&apps->config, transport, NULL, problem_of, NULL);
+        p2p_swarm_run(&apps->config, transport, problem_of, NULL);
     else
         p2p_node_run(apps->node);
     pthread_cleanup_pop(0);

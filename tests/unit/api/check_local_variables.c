@@ -98,7 +98,7 @@ run_three(const char *rounds, const outcome *from)
     for (size_t i = 0; i < 3; i++)
         ck_ok(p2p_swarm_add(config.swarm, NULL, NULL));
     runs.from = from;
-    st = p2p_swarm_run(&config, "sim", NULL, problem_of, NULL);
+    st = p2p_swarm_run(&config, "sim", problem_of, NULL);
     p2p_swarm_destroy(&config.swarm);
     return st;
 }

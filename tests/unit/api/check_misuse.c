@@ -34,7 +34,7 @@ START_TEST(nodes_refuse_null)
     ck_ok(open_callback(p));
     ck_null(p2p_node_step(p->node, NULL));
     ck_null(p2p_node_copy_iterate(p->node, (p2p_vec){ NULL, DIM, P2P_F64 }, NULL));
-    ck_null(p2p_node_health(p->node, NULL, NULL, 0));
+    ck_null(p2p_node_health(p->node, NULL, NULL, NULL, 0));
     ck_null(p2p_node_set_app_state(p->node, NULL, 1));
     ck_null(p2p_node_mean(p->node, NULL, 1));
     ck_ok(p2p_node_set_app_state(p->node, "abc", 3));
@@ -50,10 +50,11 @@ START_TEST(swarms_and_keys_refuse_null)
     ck_null(p2p_swarm_write(swarm, NULL));
     ck_null(p2p_swarm_set(NULL, "seed", "1"));
     ck_null(p2p_swarm_set(swarm, "seed", NULL));
-    ck_null(p2p_swarm_add_identity(NULL, NULL, NULL));
+    ck_null(p2p_swarm_add_peer(NULL, NULL));
+    ck_null(p2p_identity_peer(NULL, NULL, NULL, NULL));
     ck_null(p2p_swarm_set_signing_key(swarm, 0, NULL));
     ck_null(p2p_swarm_topology(swarm, NULL));
-    ck_null(p2p_swarm_run(&p->config, NULL, NULL, NULL, NULL));
+    ck_null(p2p_swarm_run(&p->config, NULL, NULL, NULL));
     ck_null(p2p_swarm_ask(swarm, NULL, NULL, 1, NULL));
     ck_null(p2p_byzantine_nodes(NULL, 3, NULL));
     ck_null(p2p_identity_new(NULL));
@@ -79,7 +80,7 @@ START_TEST(objectives_and_monitors_refuse_null)
     ck_null(p2p_objective_solve(f, NULL, NULL, NULL));
     ck_null(p2p_objective_set_solution(f, NULL));
     ck_null(p2p_monitor_new(&monitor, NULL));
-    ck_null(p2p_monitor_report(monitor, &(p2p_report){ .size = sizeof(p2p_report) }));
+    ck_null(p2p_monitor_report(monitor, &(p2p_report){ .size = sizeof(p2p_report) }, NULL));
     p2p_objective_destroy(&f);
     p2p_objective_destroy(NULL);
     p2p_monitor_destroy(NULL);
@@ -144,7 +145,7 @@ START_TEST(invalid_own_loops_are_refused)
     p->own.size = 0;
     ck_fails(open_own(p), P2P_EINVAL, "size 0");
     ck_fails(open_callback(p), P2P_EINVAL, "both");
-    ck_fails(p2p_swarm_run(&p->config, "sim", NULL, NULL, NULL), P2P_ENOTSUP, "config.loop");
+    ck_fails(p2p_swarm_run(&p->config, "sim", NULL, NULL), P2P_ENOTSUP, "config.loop");
     p[1].x[3] = NAN;
     ck_fails(open_own(&p[1]), P2P_EINVAL, "entry 3");
 }
@@ -199,18 +200,15 @@ enter_again(void *user, uint32_t round)
 
 START_TEST(a_callback_cannot_step_or_destroy_its_node)
 {
-    p->config.on_round = enter_again;
+    p->details.on_round = enter_again;
     open_all(open_callback);
     run_until(UINT32_MAX);
     ck_assert_int_eq(p->event.end, P2P_END_ROUNDS);
 }
 END_TEST
 
-/*
- * A longer struct stands for a caller built with newer headers, and is accepted if the unknown members are zero. A
- * shorter one stands for an older caller, so nothing beyond its size may be read.
- */
-START_TEST(a_config_may_be_shorter_or_longer)
+/* A longer struct stands for a caller built with newer headers, and is accepted if the unknown members are zero. */
+START_TEST(a_config_may_be_longer)
 {
     struct {
         p2p_node_config config;
@@ -222,40 +220,56 @@ START_TEST(a_config_may_be_shorter_or_longer)
     ck_fails(p2p_node_new(&p->node, &longer.config), P2P_ENOTSUP, "newer");
     longer.newer = 0;
     ck_ok(p2p_node_new(&p->node, &longer.config));
-    p[1].config.size = offsetof(p2p_node_config, listen);
-    p[1].config.listen = "not read";
-    ck_ok(open_callback(&p[1]));
 }
 END_TEST
 
-/* The value 7 lies beyond the declared sizes, and must survive. `older` is an array of shortened p2p_neighbour. */
-START_TEST(results_are_truncated_to_the_callers_struct_size)
+/* The members that the library does not know become 0, and the neighbours are as far apart as their `size` says. */
+START_TEST(results_may_be_longer)
 {
-    p2p_event event = { .size = offsetof(p2p_event, round), .round = 7 };
-    p2p_health health = { .size = offsetof(p2p_health, round), .round = 7 };
+    p2p_health health = { .size = sizeof health };
     struct {
-        size_t size;
-        uint32_t rank, state;
-    } older[32] = { { .size = sizeof *older } };
+        p2p_statistics known;
+        size_t newer;
+    } statistics = { { .size = sizeof statistics }, 7 };
+    struct {
+        p2p_neighbour known;
+        size_t newer;
+    } near[3] = { { { .size = sizeof *near }, 7 } };
 
     ck_ok(open_callback(p));
-    ck_ok(p2p_node_step(p->node, &event));
-    ck_ok(p2p_node_health(p->node, &health, (void *)older, 2));
-    ck_assert(event.round == 7 && health.round == 7 && health.neighbours == 2);
-    ck_assert(older[0].rank == 1 && older[1].rank == 2 && older[2].size == 0);
-    health.size = 0;
-    ck_fails(p2p_node_health(p->node, &health, NULL, 0), P2P_EINVAL, "size 0");
+    ck_ok(p2p_node_health(p->node, &health, &statistics.known, &near->known, 3));
+    ck_assert(health.neighbours == 2 && isnan(statistics.known.optimality) && statistics.newer == 0);
+    ck_assert(near[0].known.rank == 1 && near[0].newer == 0 && near[1].known.rank == 2 && near[2].known.size == 0);
 }
 END_TEST
 
-/* A smaller `size` stands for a caller compiled before `compute` was added, so that member must be ignored. */
-START_TEST(simulated_links_are_checked_up_to_their_size)
+/* Each struct lacks its last member of release 0.11.0. */
+START_TEST(shorter_structs_are_refused)
+{
+    p2p_event event = { .size = offsetof(p2p_event, message) };
+    p2p_health health = { .size = offsetof(p2p_health, model_age) };
+    p2p_statistics statistics = { .size = offsetof(p2p_statistics, validation_accuracy) };
+    p2p_neighbour neighbour = { .size = offsetof(p2p_neighbour, exchanges) };
+
+    ck_ok(open_callback(p));
+    ck_fails(p2p_node_step(p->node, &event), P2P_EINVAL, "p2p_event: size");
+    ck_fails(p2p_node_health(p->node, &health, NULL, NULL, 0), P2P_EINVAL, "p2p_health: size");
+    health.size = sizeof health;
+    ck_fails(p2p_node_health(p->node, &health, &statistics, NULL, 0), P2P_EINVAL, "p2p_statistics: size");
+    ck_fails(p2p_node_health(p->node, &health, NULL, &neighbour, 1), P2P_EINVAL, "p2p_neighbour: size");
+    p[1].own.size = offsetof(p2p_loop_config, optimiser);
+    ck_fails(open_own(&p[1]), P2P_EINVAL, "p2p_loop_config: size");
+    p[1].config.size = offsetof(p2p_node_config, user);
+    ck_fails(open_own(&p[1]), P2P_EINVAL, "p2p_node_config: size");
+}
+END_TEST
+
+START_TEST(simulated_links_are_checked)
 {
     p2p_sim_links links = { .size = sizeof links, .compute = NAN };
 
-    ck_fails(p2p_swarm_run(&p->config, "sim", &links, problem_of, NULL), P2P_EINVAL, "finite");
-    links.size = offsetof(p2p_sim_links, compute);
-    ck_ok(p2p_swarm_run(&p->config, "sim", &links, problem_of, NULL));
+    ck_fails(p2p_swarm_simulate(&p->config, &links, problem_of, NULL), P2P_EINVAL, "finite");
+    ck_ok(p2p_swarm_simulate(&p->config, NULL, problem_of, NULL));
 }
 END_TEST
 
@@ -272,10 +286,9 @@ START_TEST(a_missing_problem_gets_a_message)
     p2p_status st = P2P_OK;
 
     p->config.user = &st;
-    ck_fails(p2p_swarm_run(&p->config, _i ? "sim" : "inproc", NULL, no_problem, NULL), P2P_EINVAL,
-             "without a problem");
+    ck_fails(p2p_swarm_run(&p->config, _i ? "sim" : "inproc", no_problem, NULL), P2P_EINVAL, "without a problem");
     st = P2P_EUSER;
-    ck_fails(p2p_swarm_run(&p->config, _i ? "sim" : "inproc", NULL, no_problem, NULL), P2P_EUSER, "p2p_fail");
+    ck_fails(p2p_swarm_run(&p->config, _i ? "sim" : "inproc", no_problem, NULL), P2P_EUSER, "p2p_fail");
 }
 END_TEST
 
@@ -305,8 +318,6 @@ START_TEST(a_whole_swarm_refuses_the_members_of_one_node)
         { "config.validation ", { .validation = problem } },
         { "config.listen ", { .listen = "tcp://127.0.0.1:5600" } },
         { "config.listen_fd ", { .listen_fd = 99 } },
-        { "config.on_ask ", { .on_ask = no_reply } },
-        { "config.on_round ", { .on_round = enter_again } },
         { "config.background ", { .background = 1 } },
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
@@ -314,8 +325,10 @@ START_TEST(a_whole_swarm_refuses_the_members_of_one_node)
 
         config->size = sizeof *config;
         config->swarm = swarm;
-        ck_fails(p2p_swarm_run(config, _i ? "sim" : "inproc", NULL, problem_of, NULL), P2P_ENOTSUP, cases[i].message);
+        ck_fails(p2p_swarm_run(config, _i ? "sim" : "inproc", problem_of, NULL), P2P_ENOTSUP, cases[i].message);
     }
+    p->details.on_ask = no_reply;
+    ck_fails(p2p_swarm_run_detailed(&p->config, &p->details, "sim", problem_of, NULL), P2P_ENOTSUP, "on_ask ");
     p2p_problem_destroy(&problem);
 }
 END_TEST
@@ -360,9 +373,10 @@ misuse_suite(void)
     tcase_add_test(tc, applications_with_different_layers_refuse_each_other);
     tcase_add_test(tc, calls_must_suit_the_node);
     tcase_add_test(tc, a_callback_cannot_step_or_destroy_its_node);
-    tcase_add_test(tc, a_config_may_be_shorter_or_longer);
-    tcase_add_test(tc, results_are_truncated_to_the_callers_struct_size);
-    tcase_add_test(tc, simulated_links_are_checked_up_to_their_size);
+    tcase_add_test(tc, a_config_may_be_longer);
+    tcase_add_test(tc, results_may_be_longer);
+    tcase_add_test(tc, shorter_structs_are_refused);
+    tcase_add_test(tc, simulated_links_are_checked);
     tcase_add_loop_test(tc, a_missing_problem_gets_a_message, 0, 2);
     tcase_add_loop_test(tc, a_whole_swarm_refuses_the_members_of_one_node, 0, 2);
     tcase_add_test(tc, a_simulator_refuses_a_record);

@@ -89,13 +89,6 @@ START_TEST(a_declared_convexity_gives_a_bound)
     problem.strong_convexity = -1;
     ck_assert_int_eq(p2p_solve_in_process(&problem, 3, x, &verdict), P2P_EINVAL);
     ck_assert_ptr_nonnull(strstr(p2p_last_error(), "convexity is -1"));
-    /*
-     * A caller compiled before `strong_convexity` was added has a shorter struct, so the invalid value must be
-     * ignored.
-     */
-    problem.size = offsetof(p2p_solve_config, strong_convexity);
-    ck_ok(p2p_solve_in_process(&problem, 3, x, &verdict));
-    ck_assert_int_ne(verdict.measure, P2P_MEASURE_SUBOPTIMALITY_BOUND);
 }
 END_TEST
 
@@ -633,7 +626,7 @@ write_swarm_files(void)
     for (size_t rank = 0; rank < 2; rank++) {
         ck_ok(p2p_identity_new(&keys));
         snprintf(name, sizeof name, "ipc://socket-%zu", rank);
-        ck_ok(p2p_swarm_add_identity(pair, name, &keys));
+        ck_ok(p2p_swarm_add_key_pair(pair, name, &keys));
         FILE *file = fopen(rank == 0 ? "key-0" : "key-1", "w");
 
         ck_assert(file != NULL && fchmod(fileno(file), 0600) == 0);
@@ -837,7 +830,7 @@ START_TEST(the_reports_name_the_default_method)
     ck_ok(p2p_swarm_set(config.swarm, defaults[_i].key, defaults[_i].value));
     for (size_t rank = 0; rank < 5; rank++)
         ck_ok(p2p_swarm_add(config.swarm, NULL, NULL));
-    ck_ok(p2p_swarm_run(&config, "sim", NULL, problem_of_row, NULL));
+    ck_ok(p2p_swarm_run(&config, "sim", problem_of_row, NULL));
     ck_assert_uint_eq(calls, 5);
     p2p_swarm_destroy(&config.swarm);
 }

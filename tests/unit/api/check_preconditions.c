@@ -4,6 +4,7 @@
 #include <math.h>
 #include <netinet/in.h>
 #include <p2popt.h>
+#include <p2popt/internal/swarm_details.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <sys/socket.h>
@@ -102,7 +103,7 @@ run(const char *method)
     ck_ok(p2p_swarm_set(config.swarm, "tolerance", "0"));
     for (size_t i = 0; i < NODES; i++)
         ck_ok(p2p_swarm_add(config.swarm, NULL, NULL));
-    st = p2p_swarm_run(&config, "sim", NULL, problem_of, NULL);
+    st = p2p_swarm_run(&config, "sim", problem_of, NULL);
     p2p_swarm_destroy(&config.swarm);
     return st;
 }
@@ -261,8 +262,8 @@ START_TEST(a_closed_connection_accuses_nobody)
     ck_ok(p2p_identity_new(&other));
     ck_ok(p2p_swarm_new(&config.swarm));
     ck_ok(p2p_swarm_set(config.swarm, "problem", "quadratic"));
-    ck_ok(p2p_swarm_add_identity(config.swarm, "ipc://own", &own));
-    ck_ok(p2p_swarm_add_identity(config.swarm, endpoint, &other));
+    ck_ok(p2p_swarm_add_key_pair(config.swarm, "ipc://own", &own));
+    ck_ok(p2p_swarm_add_key_pair(config.swarm, endpoint, &other));
     ck_ok(p2p_node_new(&waiting, &config));
     ck_ok(p2p_node_run(waiting));
     ck_assert_msg(strstr(notice, "accepts connections") != NULL && strstr(notice, "key") == NULL, "%s", notice);

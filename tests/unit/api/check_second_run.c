@@ -40,7 +40,7 @@ send_hellos(application *self)
 
     while (neighbours[0].bytes_sent == 0 || neighbours[1].bytes_sent == 0) {
         step(self);
-        ck_ok(p2p_node_health(self->node, &health, neighbours, NODES - 1));
+        ck_ok(p2p_node_health(self->node, &health, NULL, neighbours, NODES - 1));
     }
 }
 

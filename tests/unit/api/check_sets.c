@@ -231,7 +231,7 @@ START_TEST(an_app_loop_solves_a_game_on_a_set)
     }
     for (size_t i = 0; i < NODES; i++) {
         pthread_join(threads[i], NULL);
-        ck_assert_msg(apps[i].event.end == P2P_END_ROUNDS, "%s", apps[i].event.error.text);
+        ck_assert_msg(apps[i].event.end == P2P_END_ROUNDS, "%s", apps[i].event.message);
         ck_assert_uint_eq(outside[i], 0);
     }
     operate(1, apps->x, f);
@@ -296,7 +296,7 @@ START_TEST(the_restart_cycles_of_a_vi_respect_a_custom_prox)
         .size = sizeof config, .swarm = apps->config.swarm, .on_report = count_solution, .user = &solutions
     };
 
-    ck_ok(p2p_swarm_run(&config, "sim", NULL, game_with_prox, NULL));
+    ck_ok(p2p_swarm_run(&config, "sim", game_with_prox, NULL));
     ck_assert_int_eq(solutions, NODES);
     ck_assert_uint_eq(outside[0], 0);
 }

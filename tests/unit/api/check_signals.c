@@ -100,7 +100,7 @@ describe_with_curve(const char *rounds)
         apps[i].config.identity = &identities[i];
         apps[i].config.listen_fd = listen_on_loopback(endpoint);
         apps[i].config.background = i > 0;
-        ck_ok(p2p_swarm_add_identity(swarm, endpoint, &identities[i]));
+        ck_ok(p2p_swarm_add_key_pair(swarm, endpoint, &identities[i]));
     }
 }
 
@@ -151,7 +151,7 @@ START_TEST(a_swarm_runs_in_threads)
 {
     DESCRIBE("rounds", "20", "search", "no");
     for (int i = 0; i < 10; i++)
-        ck_ok_with_timer(p2p_swarm_run(&apps->config, "inproc", NULL, problem_of, NULL));
+        ck_ok_with_timer(p2p_swarm_run(&apps->config, "inproc", problem_of, NULL));
 }
 END_TEST
 
@@ -167,7 +167,7 @@ START_TEST(a_node_is_asked)
     char *health;
 
     describe_with_curve("300");
-    apps[1].config.on_ask = apps[2].config.on_ask = answer;
+    apps[1].details.on_ask = apps[2].details.on_ask = answer;
     ck_ok(start_nodes());
     for (size_t i = 1; i < NODES; i++) {
         ck_ok_with_timer(p2p_swarm_ask(swarm, &identities[0], p2p_swarm_endpoint(swarm, i), 60, &health));

@@ -50,7 +50,7 @@ main()
     assert(p2p_swarm_new(&config.swarm) == P2P_OK);
     assert(p2p_swarm_set(config.swarm, "security", "none") == P2P_OK);
     assert(p2p_swarm_add(config.swarm, "ipc://throwing-0", nullptr) == P2P_OK);
-    assert(throws_cleanly([&] { p2p_swarm_run(&config, "sim", nullptr, problem_of, nullptr); }));
+    assert(throws_cleanly([&] { p2p_swarm_run(&config, "sim", problem_of, nullptr); }));
 
     assert(problem_of(nullptr, 0, &config.problem) == P2P_OK && p2p_node_new(&node, &config) == P2P_OK);
     assert(throws_cleanly([&] { p2p_node_run(node); }));

@@ -427,17 +427,12 @@ START_TEST(the_most_nodes_share_the_most_rows)
 }
 END_TEST
 
-/* A caller built with an older header passes a smaller struct. The invalid rule lies beyond `size` and is ignored. */
-START_TEST(a_shard_is_read_up_to_its_size)
+START_TEST(a_shard_needs_its_size)
 {
-    p2p_shard shard = { .size = 0, .nodes = 2, .rank = 0, .rule = "no-such-rule" };
+    p2p_shard shard = { .size = 0, .nodes = 2, .rank = 0 };
     p2p_data *half;
 
     ck_fails(p2p_data_read(&half, "sample:heart", &shard), P2P_EINVAL, "shard: size 0");
-    shard.size = offsetof(p2p_shard, rule);
-    ck_ok(p2p_data_read(&half, "sample:heart", &shard));
-    ck_assert_uint_eq(p2p_data_rows(half), half->total / 2);
-    p2p_data_destroy(&half);
 }
 END_TEST
 
@@ -464,7 +459,7 @@ shards_suite(void)
     tcase_add_test(tc, a_shared_file_requires_consent_if_a_configuration_names_it);
     tcase_add_test(tc, dirichlet_needs_classes);
     tcase_add_test(tc, the_most_nodes_share_the_most_rows);
-    tcase_add_test(tc, a_shard_is_read_up_to_its_size);
+    tcase_add_test(tc, a_shard_needs_its_size);
     suite_add_tcase(suite, tc);
     tc = tcase_create("extremes");
     tcase_set_tags(tc, "native");

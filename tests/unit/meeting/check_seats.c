@@ -28,8 +28,8 @@ found(const p2p_identity *admitter)
     ck_assert_int_eq(p2p_swarm_set(swarm, "max-nodes", "4"), P2P_OK);
     ck_assert_int_eq(p2p_identity_signing_key(admitter, key), P2P_OK);
     ck_assert_int_eq(p2p_swarm_set_admitter(swarm, key), P2P_OK);
-    ck_assert_int_eq(p2p_swarm_add_identity(swarm, "tcp://10.0.0.1:1", &holder), P2P_OK);
-    ck_assert_int_eq(p2p_swarm_add_identity(swarm, "tcp://10.0.0.2:1", &founder), P2P_OK);
+    ck_assert_int_eq(p2p_swarm_add_key_pair(swarm, "tcp://10.0.0.1:1", &holder), P2P_OK);
+    ck_assert_int_eq(p2p_swarm_add_key_pair(swarm, "tcp://10.0.0.2:1", &founder), P2P_OK);
     return swarm;
 }
 
@@ -131,8 +131,8 @@ START_TEST(a_withheld_card_does_not_prevent_a_restart)
 {
     size_t seat;
 
-    ck_assert_int_eq(p2p_swarm_add_identity(signer, "tcp://10.0.0.3:1", &guest), P2P_OK);
-    ck_assert_int_eq(p2p_swarm_add_identity(member, "tcp://10.0.0.3:1", &guest), P2P_OK);
+    ck_assert_int_eq(p2p_swarm_add_key_pair(signer, "tcp://10.0.0.3:1", &guest), P2P_OK);
+    ck_assert_int_eq(p2p_swarm_add_key_pair(member, "tcp://10.0.0.3:1", &guest), P2P_OK);
     ck_assert_int_eq(p2p_swarm_remove_member(signer, &holder, 1), P2P_OK);
     ck_assert_int_eq(p2p_swarm_remove_member(signer, &holder, 2), P2P_OK);
     ck_assert_int_eq(p2pi_peer_record_make(&record, "bonn", "tcp://10.0.0.3:1", &guest), P2P_OK);

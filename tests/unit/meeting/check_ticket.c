@@ -129,7 +129,7 @@ code_of(const char *line, const char *key, const char *value)
 
     ck_ok(p2p_swarm_new(&swarm));
     ck_ok(p2pi_peer_record_parse(&record, line, strlen(line)));
-    ck_ok(p2pi_swarm_add_peer_record(swarm, &record));
+    ck_ok(p2p_swarm_add_peer(swarm, &record));
     ck_ok(p2p_swarm_set(swarm, key, value));
     code = p2p_swarm_code(swarm);
     p2p_swarm_destroy(&swarm);

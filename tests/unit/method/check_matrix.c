@@ -179,7 +179,7 @@ simulate(run *r, const char *compressor)
     set_number(config.swarm, "rounds", EVERY * LOOKS * BLOCKS_MAX + 1);
     for (size_t i = 0; i < r->row->t.n; i++)
         ck_ok(p2p_swarm_add(config.swarm, NULL, NULL));
-    st = p2p_swarm_run(&config, "sim", NULL, problem_of, &r->stop);
+    st = p2p_swarm_run(&config, "sim", problem_of, &r->stop);
     p2p_swarm_destroy(&config.swarm);
     return st;
 }

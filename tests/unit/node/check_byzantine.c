@@ -122,8 +122,9 @@ error_with(const setting *s, const char *rule, const char *attack, const char *t
         snprintf(byzantine, sizeof byzantine, "%s@%s", attack, s->attackers);
         ck_ok(p2p_byzantine_nodes(byzantine, s->nodes, is_byzantine));
     }
-    config.details = &(p2p_node_details){ .byzantine = attack != NULL ? byzantine : NULL };
-    st = p2p_swarm_run(&config, transport, NULL, problem_of, NULL);
+    const p2p_node_details details = { .byzantine = attack != NULL ? byzantine : NULL };
+
+    st = p2p_swarm_run_detailed(&config, &details, transport, problem_of, NULL);
     ck_assert_msg(st == P2P_OK || st == P2P_EDIVERGED, "%s on %s under %s: %s", rule, s->topology,
                   attack ? attack : "none", p2p_last_error());
     p2p_swarm_destroy(&swarm);
@@ -581,8 +582,9 @@ START_TEST(impossible_attacks_are_refused)
     p2p_node_config config = config_of(s, &out);
     p2p_status st;
 
-    config.details = &(p2p_node_details){ .byzantine = cases[_i].byzantine };
-    st = p2p_swarm_run(&config, "sim", NULL, problem_of, NULL);
+    const p2p_node_details details = { .byzantine = cases[_i].byzantine };
+
+    st = p2p_swarm_run_detailed(&config, &details, "sim", problem_of, NULL);
     ck_assert_msg(st != P2P_OK && strstr(p2p_last_error(), cases[_i].message) != NULL, "%d: %s", (int)st,
                   p2p_last_error());
     p2p_swarm_destroy(&s);

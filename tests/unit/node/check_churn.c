@@ -234,7 +234,7 @@ run_logistic(const char *method, const char *rounds, p2p_sim_links links, outcom
     const p2p_node_config config = config_of(s, o);
 
     links.size = sizeof links;
-    ck_ok(p2p_swarm_run(&config, "sim", &links, logistic_of, NULL));
+    ck_ok(p2p_swarm_simulate(&config, &links, logistic_of, NULL));
     p2p_swarm_destroy(&s);
 }
 
@@ -313,7 +313,7 @@ START_TEST(a_long_run_holds_no_more_than_a_short_one)
 
     config.on_report = measure_heap;
     config.report_every = EARLY;
-    ck_ok(p2p_swarm_run(&config, "sim", &links, quadratic_of, NULL));
+    ck_ok(p2p_swarm_simulate(&config, &links, quadratic_of, NULL));
     ck_assert_msg(held[1] <= held[0] + held[0] / 50, "%zu bytes after %d rounds, %zu after %d", held[0], EARLY,
                   held[1], LONG - EARLY);
     p2p_swarm_destroy(&s);

@@ -152,7 +152,7 @@ solve(const char *transport, int first)
 
     allocations = solved = memory_warnings = other_warnings = 0;
     first_refused = first;
-    ck_ok(p2p_swarm_run(&config, transport, NULL, problem_of, NULL));
+    ck_ok(p2p_swarm_run(&config, transport, problem_of, NULL));
     p2p_swarm_destroy(&s);
     ck_assert_int_eq(solved, NODES);
     ck_assert_int_eq(other_warnings, 0);

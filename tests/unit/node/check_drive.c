@@ -22,7 +22,7 @@ START_TEST(a_run_leaves_the_blas_threads_to_the_application)
 {
     const char *const keys[] = { "topology=complete", "security=none", "rounds=3", NULL };
     const int before = openblas_get_num_threads();
-    p2p_node_config config = { .size = sizeof config, .on_round = look };
+    p2p_node_config config = { .size = sizeof config };
     char endpoint[64];
     p2p_node *node;
 
@@ -31,7 +31,7 @@ START_TEST(a_run_leaves_the_blas_threads_to_the_application)
     config.swarm = swarm_of(0, keys);
     ck_ok(p2p_swarm_add(config.swarm, endpoint, NULL));
     ck_ok(quadratic_of(NULL, 0, &config.problem));
-    ck_ok(p2p_node_new(&node, &config));
+    ck_ok(p2p_node_new_detailed(&node, &config, &(p2p_node_details){ .on_round = look }));
     ck_ok(p2p_node_run(node));
     ck_assert_int_eq(seen, THREADS);
     ck_assert_int_eq(openblas_get_num_threads(), THREADS);
@@ -84,7 +84,7 @@ START_TEST(a_swarm_that_is_stopped_at_once_reports_nothing)
     p2p_node_config config = { .size = sizeof config, .on_report = count_report, .user = &reports };
 
     config.swarm = swarm_of(3, NULL);
-    ck_ok(p2p_swarm_run(&config, "sim", NULL, quadratic_of, &stop));
+    ck_ok(p2p_swarm_run(&config, "sim", quadratic_of, &stop));
     ck_assert_int_eq(reports, 0);
     p2p_swarm_destroy(&config.swarm);
 }

@@ -685,6 +685,7 @@ END_TEST
 START_TEST(each_check_resets_the_age_of_the_last_check)
 {
     p2p_health health = { .size = sizeof health };
+    p2p_statistics statistics = { .size = sizeof statistics };
     size_t checks = 0;
     double measure_value = NAN;
 
@@ -692,9 +693,10 @@ START_TEST(each_check_resets_the_age_of_the_last_check)
     ck_ok(p2pi_machine_health_record(p2pi_sim_run_machine(run, 0)));
     for (double age = NAN; now() < 900; age = health.check_age) {
         run_for(1);
-        ck_ok(p2pi_health_record_read(p2pi_machine_health(p2pi_sim_run_machine(run, 0)), &health, NULL, 0));
-        checks += health.check_age < age && health.optimality == measure_value;
-        measure_value = health.optimality;
+        ck_ok(p2pi_health_record_read(p2pi_machine_health(p2pi_sim_run_machine(run, 0)), &health, &statistics, NULL,
+                                      0));
+        checks += health.check_age < age && statistics.optimality == measure_value;
+        measure_value = statistics.optimality;
     }
     ck_assert_uint_gt(checks, 1);
 }

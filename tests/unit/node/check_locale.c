@@ -80,10 +80,10 @@ START_TEST(runs_are_the_same)
                "0.5,0.25,1.5,-0.5,0.1,0.7,0.3\n1.5,1.25,0.5,0.5,0.2,0.6,0.1\n-0.5,0.75,0.1,0.3,0.9,0.2,0.4\n");
     s = swarm_of(3, KEYS(cases[_i][0], cases[_i][1], cases[_i][2], "data=x.csv", "rounds=20"));
     config = config_of(s, &there);
-    ck_ok(p2p_swarm_run(&config, "sim", NULL, NULL, NULL));
+    ck_ok(p2p_swarm_run(&config, "sim", NULL, NULL));
     leave_decimal_comma();
     config = config_of(s, &here);
-    ck_ok(p2p_swarm_run(&config, "sim", NULL, NULL, NULL));
+    ck_ok(p2p_swarm_run(&config, "sim", NULL, NULL));
     ck_assert(here.x[0][0] != 0);
     ck_assert_mem_eq(there.x, here.x, sizeof here.x);
     ck_assert_str_eq(there.log, here.log);

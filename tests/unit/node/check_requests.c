@@ -105,8 +105,8 @@ open_run(void)
 {
     const p2p_sim_links links = { .latency = 0.001, .compute = 0.0005, .loss = loss };
 
-    config.on_round = note_first;
-    ck_ok(p2pi_sim_run_new(&run, &config, &links, problem_of, NULL));
+    ck_ok(p2pi_sim_run_new_detailed(&run, &config, &(p2p_node_details){ .on_round = note_first }, &links, problem_of,
+                                    NULL));
 }
 
 static void
@@ -401,7 +401,7 @@ step_nodes(void)
 
     for (size_t i = 0; i < 3; i++) {
         if (p2p_node_step(nodes[i], &events[i]) != P2P_OK || events[i].kind == P2P_EVENT_END)
-            ck_abort_msg("node %zu has ended: %s", i, events[i].error.text);
+            ck_abort_msg("node %zu has ended: %s", i, events[i].message);
         idle &= events[i].kind == P2P_EVENT_WAIT;
         if (isnan(first[i]) && events[i].x.data != NULL)
             first[i] = p2p_vec_get(events[i].x, 0);

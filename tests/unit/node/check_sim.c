@@ -135,7 +135,7 @@ START_TEST(another_protocol_is_refused_by_name)
         client.arrived(client.user, beat.sender, packet);
     }
     p2pi_recording_health(m);
-    p2pi_health_record_read(p2pi_machine_health(m), &h, neighbours, 2);
+    p2pi_health_record_read(p2pi_machine_health(m), &h, NULL, neighbours, 2);
     ck_assert_int_eq(neighbours[0].state, P2P_NEIGHBOUR_CONNECTING);
     ck_assert_int_eq(neighbours[1].state, P2P_NEIGHBOUR_REFUSED);
     char expected[64];
@@ -159,6 +159,7 @@ START_TEST(the_health_shows_a_slow_neighbour_and_the_last_check)
     p2p_node_config config = config_of(s, &out);
     p2p_neighbour neighbours[2] = { { .size = sizeof *neighbours } };
     p2p_health h = { .size = sizeof h };
+    p2p_statistics statistics = { .size = sizeof statistics };
     p2pi_sim_run *run;
     p2pi_machine *m;
     double checked_at;
@@ -167,17 +168,17 @@ START_TEST(the_health_shows_a_slow_neighbour_and_the_last_check)
     slow_down_node(run, 3, 10);
     m = p2pi_sim_run_machine(run, 0);
     ck_ok(p2pi_machine_health_record(m));
-    ck_ok(p2pi_health_record_read(p2pi_machine_health(m), &h, neighbours, 2));
+    ck_ok(p2pi_health_record_read(p2pi_machine_health(m), &h, &statistics, neighbours, 2));
     ck_assert(h.reachable == 0 && isnan(h.check_age));
-    while (isnan(h.optimality) && p2pi_sim_run_step(run))
-        ck_ok(p2pi_health_record_read(p2pi_machine_health(m), &h, neighbours, 2));
+    while (isnan(statistics.optimality) && p2pi_sim_run_step(run))
+        ck_ok(p2pi_health_record_read(p2pi_machine_health(m), &h, &statistics, neighbours, 2));
     ck_assert(h.reachable == 4 && h.check_age == 0 && isnan(h.checkpoint_age));
     ck_assert_uint_gt(neighbours[1].exchanges, 0);
     ck_assert_uint_gt(neighbours[0].exchanges, 2 * neighbours[1].exchanges);
     checked_at = m->node.now;
     m->node.now += 5;
     p2pi_recording_health(m);
-    ck_ok(p2pi_health_record_read(p2pi_machine_health(m), &h, neighbours, 2));
+    ck_ok(p2pi_health_record_read(p2pi_machine_health(m), &h, &statistics, neighbours, 2));
     ck_assert_double_eq_tol(h.check_age, m->node.now - checked_at, 1e-9);
     p2pi_sim_run_destroy(&run);
     p2p_swarm_destroy(&s);
@@ -307,8 +308,9 @@ compare_value(void *user, const p2p_report *report)
 
     ck_ok(p2p_problem_new_builtin(&own, "quadratic:dim=6", NULL, P2P_F64, report->rank, 4, 1));
     ck_ok(p2p_problem_value(own, report->x, NULL, 0, &value));
-    errors->worst =
-        fmax(errors->worst, isnan(report->local_objective) ? INFINITY : fabs(report->local_objective - value));
+    errors->worst = fmax(errors->worst, isnan(report->statistics->local_objective)
+                                            ? INFINITY
+                                            : fabs(report->statistics->local_objective - value));
     errors->reports++;
     p2p_problem_destroy(&own);
 }
@@ -325,7 +327,7 @@ START_TEST(reports_have_a_value_on_request)
         .size = sizeof config, .swarm = s, .on_report = compare_value, .user = &errors, .report_objective = !_i
     };
 
-    ck_ok(p2p_swarm_run(&config, "sim", &ideal, NULL, NULL));
+    ck_ok(p2p_swarm_simulate(&config, &ideal, NULL, NULL));
     ck_assert_uint_eq(errors.reports, 4 * 3);
     ck_assert(_i ? isinf(errors.worst) : errors.worst == 0);
     p2p_swarm_destroy(&s);
@@ -383,7 +385,7 @@ START_TEST(a_request_ends_all_after_one_round)
     config.on_log = NULL;
     config.report_every = 1;
     config.user = &st;
-    ck_ok(p2p_swarm_run(&config, "sim", NULL, quadratic_of, &st.stop));
+    ck_ok(p2p_swarm_run(&config, "sim", quadratic_of, &st.stop));
     ck_assert_uint_eq(st.base.ended, 8);
     for (size_t i = 0; i < 8; i++) {
         ck_assert_int_eq(st.base.end[i], P2P_END_STOPPED);
@@ -409,7 +411,7 @@ START_TEST(a_request_waits_for_rounds_with_vectors)
     config.on_log = NULL;
     config.report_every = 1;
     config.user = &st;
-    ck_ok(p2p_swarm_run(&config, "sim", NULL, quadratic_of, &st.stop));
+    ck_ok(p2p_swarm_run(&config, "sim", quadratic_of, &st.stop));
     ck_assert_uint_eq(st.base.ended, 4);
     for (size_t i = 0; i < 4; i++) {
         ck_assert_int_eq(st.base.end[i], P2P_END_STOPPED);
@@ -439,7 +441,7 @@ START_TEST(a_request_at_the_start_ends_all_after_one_round)
     config.on_report = stop_at;
     config.on_log = stop_at_begin;
     config.user = &st;
-    ck_ok(p2p_swarm_run(&config, "sim:latency=0.01", NULL, quadratic_of, &st.stop));
+    ck_ok(p2p_swarm_run(&config, "sim:latency=0.01", quadratic_of, &st.stop));
     ck_assert_uint_eq(st.base.ended, 8);
     for (size_t i = 0; i < 8; i++) {
         ck_assert_int_eq(st.base.end[i], P2P_END_STOPPED);
@@ -919,7 +921,7 @@ START_TEST(a_failing_callback_ends_its_node_alone)
     p2p_swarm *s = swarm_of(6, KEYS("rounds=600"));
     p2p_node_config config = config_of(s, &out);
 
-    ck_fails(p2p_swarm_run(&config, "sim", &usual, failing_of, NULL), P2P_EUSER, "the sensor is gone");
+    ck_fails(p2p_swarm_simulate(&config, &usual, failing_of, NULL), P2P_EUSER, "the sensor is gone");
     ck_assert_uint_eq(out.ended, 6);
     for (size_t i = 0; i < 6; i++) {
         ck_assert_int_eq(out.end[i], present[i] ? P2P_END_ROUNDS : P2P_END_FAILED);
@@ -949,7 +951,7 @@ START_TEST(settings_that_cannot_run_are_refused)
     p2p_swarm *s = swarm_of(4, NULL);
     p2p_node_config config = config_of(s, &out);
 
-    ck_fails(p2p_swarm_run(&config, bad[_i].transport, NULL, quadratic_of, NULL), bad[_i].status, bad[_i].message);
+    ck_fails(p2p_swarm_run(&config, bad[_i].transport, quadratic_of, NULL), bad[_i].status, bad[_i].message);
     p2p_swarm_destroy(&s);
 }
 END_TEST
@@ -964,7 +966,7 @@ START_TEST(threads_do_what_the_simulator_does)
 
     ck_ok(simulate(s, &ideal, &out));
     config = config_of(s, &threads);
-    ck_ok(p2p_swarm_run(&config, "inproc", NULL, quadratic_of, NULL));
+    ck_ok(p2p_swarm_run(&config, "inproc", quadratic_of, NULL));
     ck_assert_uint_eq(threads.ended, 8);
     ck_assert_mem_eq(threads.x, out.x, sizeof out.x);
     ck_assert_mem_eq(threads.round, out.round, sizeof out.round);

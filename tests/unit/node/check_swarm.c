@@ -201,6 +201,38 @@ START_TEST(nodes_are_checked)
 }
 END_TEST
 
+/* The configuration gets the signing key of a node whose secret key it never sees. */
+START_TEST(a_peer_record_carries_the_public_keys)
+{
+    p2p_identity remote;
+    p2p_peer peer, other;
+    char signing_key[41];
+    p2p_swarm *s;
+
+    ck_ok(p2p_identity_new(&remote));
+    ck_ok(p2p_identity_signing_key(&remote, signing_key));
+    ck_ok(p2p_identity_peer(&remote, "bonn", "tcp://a:1", &peer));
+    ck_assert_str_eq(peer.public_key, remote.public_key);
+    p2p_identity_clear(&remote);
+    ck_ok(p2p_swarm_new(&s));
+    ck_ok(p2p_swarm_add_peer(s, &peer));
+    ck_assert_str_eq(p2p_swarm_signing_key(s, 0), signing_key);
+    ck_assert_str_eq(p2p_swarm_public_key(s, 0), peer.public_key);
+    ck_assert_str_eq(p2p_swarm_endpoint(s, 0), "tcp://a:1");
+    ck_assert_str_eq(p2p_swarm_node_name(s, 0), "bonn");
+    ck_fails(p2p_swarm_add_peer(s, &peer), P2P_EINVAL, "name \"bonn\" already belongs to node 0");
+    other = (p2p_peer){ .public_key = KEY_A, .signing_key = "short" };
+    ck_fails(p2p_swarm_add_peer(s, &other), P2P_EINVAL, "node 1: signing-key \"short\"");
+    memset(other.signing_key, 'a', sizeof other.signing_key);
+    ck_fails(p2p_swarm_add_peer(s, &other), P2P_EINVAL, "no terminating NUL");
+    ck_assert_uint_eq(p2p_swarm_size(s), 1);
+    strcpy(other.signing_key, KEY_B);
+    ck_ok(p2p_swarm_add_peer(s, &other));
+    ck_assert(p2p_swarm_endpoint(s, 1) == NULL && p2p_swarm_node_name(s, 1) == NULL);
+    p2p_swarm_destroy(&s);
+}
+END_TEST
+
 /* Building the graph freezes the configuration. It also cannot be written, because a file needs endpoints. */
 START_TEST(a_description_in_use_is_fixed)
 {
@@ -423,6 +455,7 @@ swarm_suite(void)
     tcase_add_test(tc, every_default_is_a_value);
     tcase_add_loop_test(tc, errors_name_the_allowed_values, 0, 14);
     tcase_add_test(tc, nodes_are_checked);
+    tcase_add_test(tc, a_peer_record_carries_the_public_keys);
     tcase_add_test(tc, a_description_in_use_is_fixed);
     tcase_add_test(tc, the_spec_may_count_the_nodes);
     tcase_add_test(tc, what_is_written_reads_back);

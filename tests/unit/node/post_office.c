@@ -185,12 +185,12 @@ office_start(post_office *self, uint32_t rank)
                                .swarm = self->swarm,
                                .rank = rank,
                                .on_log = self->on_log,
-                               .on_ask = self->on_ask,
                                .user = self->user,
                                .data = &self->tables[rank],
                                .identity = self->identities != NULL ? &self->identities[rank] : NULL };
-    p2p_status st = p2pi_machine_new(&self->machine[rank], &config,
-                                     (p2pi_machine_setup){ .session = ++self->session[rank], .pool = self->pool });
+    p2p_status st = p2pi_machine_new(
+        &self->machine[rank], &config,
+        (p2pi_machine_setup){ .session = ++self->session[rank], .pool = self->pool, .details.on_ask = self->on_ask });
 
     if (st != P2P_OK)
         return st;

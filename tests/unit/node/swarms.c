@@ -146,10 +146,10 @@ on_report(void *user, const p2p_report *report)
         o->failed[rank] |= report->absences[k].rank < SWARM_NODES_MAX ? 1u << report->absences[k].rank : 0;
     for (size_t k = 0; k < report->unconfirmed_count; k++)
         o->unconfirmed[rank] |= report->unconfirmed[k] < SWARM_NODES_MAX ? 1u << report->unconfirmed[k] : 0;
-    o->bits[rank] = report->bits_sent;
-    o->seconds[rank] = report->seconds;
-    o->local_steps[rank] = report->local_steps;
-    o->busy[rank] = report->busy;
+    o->bits[rank] = report->statistics->bits_sent;
+    o->seconds[rank] = report->statistics->seconds;
+    o->local_steps[rank] = report->statistics->local_steps;
+    o->busy[rank] = report->statistics->busy;
     for (size_t i = 0; i < SWARM_DIM; i++)
         o->x[rank][i] = p2p_vec_get(report->x, i);
 }
@@ -189,7 +189,7 @@ simulate(p2p_swarm *swarm, const p2p_sim_links *links, outcome *out)
     p2p_sim_links sized = links != NULL ? *links : (p2p_sim_links){ 0 };
 
     sized.size = sizeof sized;
-    return p2p_swarm_run(&config, "sim", &sized, quadratic_of, NULL);
+    return p2p_swarm_simulate(&config, &sized, quadratic_of, NULL);
 }
 
 void

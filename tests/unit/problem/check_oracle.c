@@ -764,22 +764,15 @@ START_TEST(a_silent_failure_gets_no_stale_message)
 }
 END_TEST
 
-/* Members beyond an older table's size are ignored. A newer table is accepted while its unknown members are 0. */
-START_TEST(tables_of_other_versions_are_accepted)
+/* A newer table is accepted while its unknown members are 0. */
+START_TEST(a_newer_table_is_accepted)
 {
     struct {
         p2p_problem_definition table;
         size_t future;
     } newer = { user_table, 0 };
-    p2p_problem_definition older = user_table;
     p2p_problem *problem;
-    double x[8];
 
-    older.start = fail_silently;
-    older.size = offsetof(p2p_problem_definition, start);
-    ck_ok(p2p_problem_new_custom(&problem, &older, NULL, P2P_F64));
-    ck_ok(p2p_problem_start(problem, (p2p_vec){ x, 8, P2P_F64 }));
-    p2p_problem_destroy(&problem);
     newer.table.size = sizeof newer;
     ck_ok(p2p_problem_new_custom(&problem, &newer.table, NULL, P2P_F64));
     p2p_problem_destroy(&problem);
@@ -854,7 +847,7 @@ oracle_suite(void)
     tcase_add_loop_test(tc, a_user_says_where_to_start, 0, 2);
     tcase_add_test(tc, a_users_table_is_checked);
     tcase_add_test(tc, a_silent_failure_gets_no_stale_message);
-    tcase_add_test(tc, tables_of_other_versions_are_accepted);
+    tcase_add_test(tc, a_newer_table_is_accepted);
     suite_add_tcase(suite, tc);
     return suite;
 }

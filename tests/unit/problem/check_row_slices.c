@@ -148,7 +148,7 @@ train(const sliced_case *c, const char *threads)
         ck_ok(p2p_problem_new_builtin(&run.problems[rank], c->spec, data[rank], P2P_F64, rank, NODES, 0));
     }
     config.swarm = swarm;
-    ck_ok(p2p_swarm_run(&config, "sim", NULL, problem_of, NULL));
+    ck_ok(p2p_swarm_run(&config, "sim", problem_of, NULL));
     for (size_t rank = 0; rank < NODES; rank++) {
         ck_assert_ptr_null(run.problems[rank]->thread_pool);
         p2p_problem_destroy(&run.problems[rank]);

@@ -48,22 +48,22 @@ static void
 report(size_t rank, uint32_t round, double a, double b, p2p_end end)
 {
     double x[DIM] = { a, b };
+    const p2p_statistics statistics = { .bits_sent = 10 * (rank + 1), .optimality = NAN, .seconds = (double)rank };
     p2p_report r = { .size = sizeof r,
                      .rank = rank,
                      .round = round,
                      .x = { x, DIM, P2P_F64 },
-                     .bits_sent = 10 * (rank + 1),
-                     .optimality = NAN,
-                     .seconds = (double)rank,
+                     .statistics = &statistics,
                      .end = end };
 
-    ck_ok(p2p_monitor_report(m, &r));
+    ck_ok(p2p_monitor_report(m, &r, NULL));
 }
 
 static void
 lose(size_t rank)
 {
-    ck_ok(p2p_monitor_report(m, &(p2p_report){ .size = sizeof(p2p_report), .rank = rank, .end = P2P_END_FAILED }));
+    ck_ok(p2p_monitor_report(m, &(p2p_report){ .size = sizeof(p2p_report), .rank = rank, .end = P2P_END_FAILED },
+                             NULL));
 }
 
 static p2p_end
@@ -191,6 +191,7 @@ end_without(size_t rank, uint32_t round, double a, p2p_end end, unsigned lacking
     };
     p2p_reported_verdict verdict;
 
+    r.statistics = &(p2p_statistics){ 0 };
     p2p_report_set_verdict(
         &r, &verdict,
         (p2p_verdict_record){ .end = end, .outcome = end == P2P_END_TOLERANCE ? P2P_CONVERGED : P2P_NOT_CONVERGED });
@@ -198,7 +199,7 @@ end_without(size_t rank, uint32_t round, double a, p2p_end end, unsigned lacking
         if (lacking >> other & 1)
             absences[r.absence_count++] =
                 (p2p_absence){ .rank = other, .from = round, .until = P2P_STILL_ABSENT, .reachable = 1 };
-    ck_ok(p2p_monitor_report(m, &r));
+    ck_ok(p2p_monitor_report(m, &r, NULL));
 }
 
 /* Nodes 0 and 1 have x = 1 after round 5. Node 2 ends in another way, before or after them. */
@@ -252,14 +253,50 @@ START_TEST(a_second_report_of_a_round_is_not_counted_twice)
 }
 END_TEST
 
+/* The original and everything that it points to change after the callback. */
+START_TEST(a_stored_report_does_not_refer_to_the_original)
+{
+    double x[DIM] = { 0 };
+    char parameters[] = "cold";
+    p2p_absence absence = { .rank = 1 };
+    uint32_t ranks[] = { 2, 3, 4 };
+    p2p_statistics statistics = { .bits_sent = 5 };
+    const p2p_view view = { x, DIM, P2P_F64 };
+    const p2p_report original = { .parameters = parameters,
+                                  .statistics = &statistics,
+                                  .x = view,
+                                  .personal = view,
+                                  .prices = view,
+                                  .warm_start = view,
+                                  .absences = &absence,
+                                  .absence_count = 1,
+                                  .unconfirmed = ranks,
+                                  .unconfirmed_count = 1,
+                                  .missing = ranks + 1,
+                                  .missing_count = 2 };
+    p2p_stored_report stored = { 0 };
+    const p2p_report *r = &stored.report;
+
+    ck_ok(p2p_stored_report_set(&stored, &original));
+    parameters[0] = '\0';
+    statistics.bits_sent = absence.rank = ranks[0] = ranks[2] = 0;
+    ck_assert_str_eq(r->parameters, "cold");
+    ck_assert(r->statistics->bits_sent == 5 && r->verdict == &stored.verdict.verdict);
+    ck_assert(r->absences[0].rank == 1 && r->unconfirmed[0] == 2 && r->missing[1] == 4);
+    ck_assert(r->x.dim == DIM && r->x.data == NULL && r->personal.data == NULL);
+    ck_assert(r->prices.data == NULL && r->warm_start.data == NULL);
+    p2p_stored_report_clear(&stored);
+}
+END_TEST
+
 START_TEST(reports_of_strangers_are_refused)
 {
     double x[1] = { 0 };
     p2p_report r = { .size = sizeof r, .rank = 0, .round = 1, .x = { x, 1, P2P_F64 } };
 
-    ck_fails(p2p_monitor_report(m, &r), P2P_EINVAL, "node 0 reports 1 entries: expected 2");
+    ck_fails(p2p_monitor_report(m, &r, NULL), P2P_EINVAL, "node 0 reports 1 entries: expected 2");
     r.rank = NODES;
-    ck_fails(p2p_monitor_report(m, &r), P2P_EINVAL, "node 3: expected 0 to 2");
+    ck_fails(p2p_monitor_report(m, &r, NULL), P2P_EINVAL, "node 3: expected 0 to 2");
     report(1, 1, 0, 0, P2P_END_NONE);
     report(2, 1, 0, 0, P2P_END_NONE);
     ck_assert_uint_eq(count, 0);
@@ -314,14 +351,14 @@ START_TEST(only_other_nodes_decide_on_a_share)
                                      { 1, { 0.25, 0, 0, 1 } },
                                      { 2, { 0.5, 0.9, 0, 0 } } };
     p2p_report_details details = { .share_count = NODES };
-    p2p_report r = { .size = sizeof r, .details = &details };
+    p2p_report r = { .size = sizeof r };
     const p2p_site_share *joined;
     char text[200];
 
     ck_assert_uint_eq(p2p_monitor_shares(m, &joined), 0);
     for (r.rank = 0; r.rank < NODES; r.rank++) {
         details.shares = r.rank < 2 ? strict : alone;
-        ck_ok(p2p_monitor_report(m, &r));
+        ck_ok(p2p_monitor_report(m, &r, &details));
     }
     ck_assert_uint_eq(p2p_monitor_shares(m, &joined), NODES);
     ck_assert_double_eq_tol(joined[0].use.share, 0.6 / 1.1, 1e-15);
@@ -330,7 +367,7 @@ START_TEST(only_other_nodes_decide_on_a_share)
     ck_assert(!p2p_share_warning(&joined[1], text, sizeof text) && p2p_share_warning(&joined[2], text, sizeof text));
     r.rank = 0;
     details = (p2p_report_details){ .shares = &(p2p_site_share){ .rank = NODES }, .share_count = 1 };
-    ck_fails(p2p_monitor_report(m, &r), P2P_EINVAL, "share of site 3: expected 0 to 2");
+    ck_fails(p2p_monitor_report(m, &r, &details), P2P_EINVAL, "share of site 3: expected 0 to 2");
 }
 END_TEST
 
@@ -350,6 +387,7 @@ main(void)
     tcase_add_test(t, the_solution_is_the_mean_of_final_iterates);
     tcase_add_loop_test(t, the_result_is_that_of_the_nodes_that_have_finished, 0, 12);
     tcase_add_test(t, a_second_report_of_a_round_is_not_counted_twice);
+    tcase_add_test(t, a_stored_report_does_not_refer_to_the_original);
     tcase_add_test(t, reports_of_strangers_are_refused);
     tcase_add_test(t, the_gap_needs_a_solution);
     tcase_add_test(t, a_diverged_round_stays_closed);

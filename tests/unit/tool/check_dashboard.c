@@ -50,17 +50,13 @@ teardown(void)
 static void
 record(size_t rank, uint32_t t, p2p_neighbour_state state)
 {
-    const p2p_health health = { .rank = rank,
-                                .neighbours = rank == 1 ? 2 : 1,
-                                .round = 10 * t,
-                                .running = 1,
-                                .seconds = t,
-                                .compute = 0.5 * t,
-                                .encode = 0.125 * t,
-                                .decode = 0.25 * t };
+    const p2p_health health = {
+        .rank = rank, .neighbours = rank == 1 ? 2 : 1, .round = 10 * t, .running = 1, .uptime = t
+    };
+    const p2p_statistics statistics = { .compute = 0.5 * t, .encode = 0.125 * t, .decode = 0.25 * t };
     const p2p_neighbour n = { .state = state, .bytes_sent = 1000 * t, .bytes_received = 500 * t };
 
-    swarm_view_take(view, &health, (p2p_neighbour[]){ n, n }, t);
+    swarm_view_take(view, &health, &statistics, (p2p_neighbour[]){ n, n }, t);
 }
 
 static const json_t *
@@ -111,7 +107,8 @@ END_TEST
 
 START_TEST(rounds_of_a_neighbour_end_the_state_connecting)
 {
-    swarm_view_take(view, &(p2p_health){ .neighbours = 1 }, &(p2p_neighbour){ .state = P2P_NEIGHBOUR_ABSENT }, 0);
+    swarm_view_take(view, &(p2p_health){ .neighbours = 1 }, &(p2p_statistics){ 0 },
+                    &(p2p_neighbour){ .state = P2P_NEIGHBOUR_ABSENT }, 0);
     record(1, 0, P2P_NEIGHBOUR_LIVE);
     ck_state(0, "connecting");
     record(1, 1, P2P_NEIGHBOUR_LIVE);
@@ -157,11 +154,13 @@ START_TEST(replies_are_checked)
         "", "[]", REPLY(""), REPLY("1"), REPLY(NEIGHBOUR("<b>")), REPLY(NEIGHBOUR("live") "," NEIGHBOUR("live"))
     };
     p2p_health health = { .rank = 2, .neighbours = 1 };
+    p2p_statistics statistics;
     p2p_neighbour n;
 
     for (size_t i = 0; i < sizeof invalid / sizeof *invalid; i++)
-        ck_assert_int_eq(node_health_parse(invalid[i], &health, &n, (p2p_share[2]){ 0 }), P2P_EPROTO);
-    ck_assert_int_eq(node_health_parse(REPLY(NEIGHBOUR("absent")), &health, &n, (p2p_share[2]){ 0 }), P2P_OK);
+        ck_assert_int_eq(node_health_parse(invalid[i], &health, &statistics, &n, (p2p_share[2]){ 0 }), P2P_EPROTO);
+    ck_assert_int_eq(node_health_parse(REPLY(NEIGHBOUR("absent")), &health, &statistics, &n, (p2p_share[2]){ 0 }),
+                     P2P_OK);
     ck_assert(health.rank == 2 && health.running && n.state == P2P_NEIGHBOUR_ABSENT && n.bytes_received == 2);
 }
 END_TEST

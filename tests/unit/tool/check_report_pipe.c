@@ -11,11 +11,11 @@ static report_reader reader;
 static char heard[4096];
 
 static void
-on_report(void *user, const p2p_report *r)
+on_report(void *user, const p2p_report *r, const p2p_report_details *details)
 {
     size_t used = strlen(heard);
 
-    (void)user;
+    (void)user, (void)details;
     snprintf(heard + used, sizeof heard - used, "report %zu %u %g %s;", r->rank, (unsigned)r->round,
              p2p_vec_get(r->x, r->x.dim - 1), r->parameters);
 }
@@ -75,7 +75,7 @@ send_report(size_t dim, p2p_dtype type)
     p2p_report r = { .rank = 3, .round = 12, .x = { x, dim, type }, .parameters = "cold:step=1" };
 
     p2p_vec_set(v, dim - 1, 2.5);
-    ck_assert(report_pipe_report(ends[1], &r));
+    ck_assert(report_pipe_report(ends[1], &r, NULL));
 }
 
 START_TEST(records_arrive_in_order)
@@ -147,7 +147,7 @@ START_TEST(a_writer_learns_that_the_reader_is_gone)
     p2p_report r = { .x = { x, 1, P2P_F64 } };
 
     close(ends[0]);
-    ck_assert(!report_pipe_report(ends[1], &r));
+    ck_assert(!report_pipe_report(ends[1], &r, NULL));
     ends[0] = dup(1);
 }
 END_TEST

@@ -159,21 +159,6 @@ START_TEST(sample_graphs_match_the_reference_values)
 }
 END_TEST
 
-/* A caller built with an older header passes a smaller struct, and nothing beyond its `size` may be written. */
-START_TEST(graph_properties_are_truncated_to_the_struct_size)
-{
-    p2p_topology_figures f = { .gap = -1 };
-    p2p_topology *t;
-
-    ck_ok(p2p_topology_new(&t, "ring", NULL, 5, 1));
-    ck_fails(p2p_topology_measure_sized(t, &f), P2P_EINVAL, "size 0: expected sizeof");
-    f.size = offsetof(p2p_topology_figures, gap);
-    ck_ok(p2p_topology_measure_sized(t, &f));
-    ck_assert(f.size == offsetof(p2p_topology_figures, gap) && f.nodes == 5 && f.gap == -1);
-    p2p_topology_destroy(&t);
-}
-END_TEST
-
 Suite *
 spectrum_suite(void)
 {
@@ -186,7 +171,6 @@ spectrum_suite(void)
     tcase_add_test(tc, regular_graphs_have_their_closed_forms);
     tcase_add_test(tc, lambdas_are_one_less);
     tcase_add_loop_test(tc, sample_graphs_match_the_reference_values, 0, sizeof samples / sizeof *samples);
-    tcase_add_test(tc, graph_properties_are_truncated_to_the_struct_size);
     tcase_set_timeout(tc, 300);
     suite_add_tcase(s, tc);
     return s;

@@ -17,12 +17,13 @@
 typedef struct p2pi_health_record p2pi_health_record;
 
 p2pi_health_record *p2pi_health_record_new(const p2pi_node_state *node, p2pi_outbox *outbox,
-                                           const p2p_node_config *config, p2p_problem *const *problem,
-                                           p2p_problem *const *validation);
+                                           const p2p_node_config *config, const p2p_node_details *details,
+                                           p2p_problem *const *problem, p2p_problem *const *validation);
 
 /** The contents of the health record, mostly filled in by recording.c. */
 typedef struct {
     p2p_health node;
+    p2p_statistics statistics;
     bool ticked;                  /* the record was published in this round, so the consensus distance is due */
     double rests_until;           /* the distance is not measured again before this time, which limits its cost */
     double checked_at;            /* time of the last check; NaN: none */
@@ -45,8 +46,8 @@ bool p2pi_health_record_is_followed(const p2pi_health_record *self);
 /** Pass the record to on_health. */
 void p2pi_health_record_announce(const p2pi_health_record *self);
 /** As p2p_node_health. Any thread may call this. */
-p2p_status p2pi_health_record_read(p2pi_health_record *self, p2p_health *out, p2p_neighbour *neighbours,
-                                   size_t capacity);
+p2p_status p2pi_health_record_read(p2pi_health_record *self, p2p_health *out, p2p_statistics *statistics,
+                                   p2p_neighbour *neighbours, size_t capacity);
 /** As p2p_node_misses. Any thread may call this. */
 bool p2pi_health_record_misses(p2pi_health_record *self, size_t rank);
 /** As p2p_node_survey, p2p_node_sites and p2p_node_pace. Any thread may call these. */
@@ -60,8 +61,9 @@ size_t p2pi_health_record_shares(p2pi_health_record *self, p2p_site_share *share
 
 /** Call this before the first round and after each round. Returns true if a report is due. */
 bool p2pi_health_record_round(const p2pi_health_record *self);
-/** Add the timings and the objective value to a report, and pass it to the application. */
-void p2pi_health_record_report(p2pi_health_record *self, p2p_report *report);
+/** Add the statistics to a report, with the timings and the objective, and pass it to the application. */
+void p2pi_health_record_report(p2pi_health_record *self, p2p_report *report, p2p_statistics *statistics,
+                               const p2p_report_details *details);
 /** Count and log a refused hello of a node, or with P2PI_SENDER_UNKNOWN a refused connection. */
 void p2pi_health_record_refusal(p2pi_health_record *self, uint32_t sender, const char *why);
 /**
@@ -70,6 +72,6 @@ void p2pi_health_record_refusal(p2pi_health_record *self, uint32_t sender, const
  */
 bool p2pi_health_record_enquiry(p2pi_health_record *self, const p2pi_header *header);
 /** As p2pi_health_record_report, but passes a converged model in continuous mode to on_model. */
-void p2pi_health_record_check(p2pi_health_record *self, p2p_report *report);
+void p2pi_health_record_check(p2pi_health_record *self, p2p_report *report, p2p_statistics *statistics);
 
 #endif

@@ -5,7 +5,7 @@
 #ifndef P2PI_SIM_NETWORK_H
 #define P2PI_SIM_NETWORK_H
 
-#include <p2popt/node.h>
+#include <p2popt/unstable/simulator.h>
 
 #include "core/transport/sim/sim_processor.h"
 #include "core/transport/transport.h"

@@ -71,7 +71,7 @@ p2pi_scores_at(p2p_problem *problem, p2p_problem *validation, p2p_view x, p2p_ve
     add_comparisons(&scores, problem, x, work);
     if (validation == NULL || p2p_problem_value(validation, x, NULL, 0, &loss) != P2P_OK)
         return scores;
-    scores.of[P2PI_SCORE_VALIDATION_VALUE] = over_rows(validation, loss);
+    scores.of[P2PI_SCORE_VALIDATION_LOSS] = over_rows(validation, loss);
     scores.of[P2PI_SCORE_VALIDATION_ACCURACY] = accuracy_at(validation, x);
     return scores;
 }

@@ -18,7 +18,7 @@ enum {
     P2PI_SCORE_VALUE_BEHIND,   /* at x_0 - (x - x_0) */
     P2PI_SCORE_VALUE_AHEAD,    /* at x + (x - x_0) */
     P2PI_SCORE_ACCURACY,
-    P2PI_SCORE_VALIDATION_VALUE,
+    P2PI_SCORE_VALIDATION_LOSS,
     P2PI_SCORE_VALIDATION_ACCURACY,
     P2PI_SCORE_STEEPNESS, /* of slope_test.h. Only the root sets it */
     P2PI_SCORES
