@@ -32,6 +32,9 @@ check "settings in C" becomes a.c 'p2p_swarm_set(s, "layer", "b=sign"); c.settin
 check "names in C" becomes a.c '#include <p2popt/local.h>
 p2p_problem_local(&p, &(p2p_local_vt){ 0 }); my_p2p_copy(); p2p_problem_new(&q);' '#include <p2popt/coupled.h>
 p2p_problem_new_coupled(&p, &(p2p_coupled_definition){ 0 }); my_p2p_copy(); p2p_problem_new_builtin(&q);'
+check "the links of a swarm" becomes a.c 'p2p_swarm_run(&c, "sim:loss=0.1,cut=1", NULL, NULL, NULL);' \
+    'p2p_swarm_run(&c, "sim:loss=0.1,cut=1", NULL, NULL);'
+check "a removed function is listed" lists a.c 'p2p_swarm_add_identity(s, e, &k);' 'a.c:1: call p2p_identity_peer'
 check "a member in C is listed" lists a.c 'config.game = 1;' 'write kind, with P2P_VARIATIONAL_INEQUALITY for 1'
 check "so is a retry" lists a.c 'while (next() == P2P_ETIMEDOUT);' 'write P2P_EAGAIN'
 check "a log callback" becomes a.c 'void f(void *u, int level, size_t r, const char *s);' \
