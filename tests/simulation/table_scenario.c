@@ -34,12 +34,7 @@ typedef struct {
     /* These members describe the running node. */
     size_t first_version; /* of the edited table, when the node started */
     int has_begun, has_rounds;
-<<<<<<< HEAD
-    p2p_report last;
-    p2p_reported_verdict verdict; /* of `last` */
-=======
     p2p_stored_report last;
->>>>>>> 76b311b32 (node: share p2p_statistics, and keep internal hooks out of the stable structs)
     last_model model;
     failed_sites failed;
 } site;
@@ -117,13 +112,8 @@ on_report(void *user, const p2p_report *report)
 {
     site *s = user;
 
-<<<<<<< HEAD
-    s->last = *report;
-    p2p_report_set_verdict(&s->last, &s->verdict, p2p_report_record(report));
-=======
     if (p2p_stored_report_set(&s->last, report) != P2P_OK)
         abort();
->>>>>>> 76b311b32 (node: share p2p_statistics, and keep internal hooks out of the stable structs)
     failed_sites_take(&s->failed, report);
 }
 
@@ -161,11 +151,7 @@ start(scenario *self, site *s)
     s->start_at = INFINITY;
     s->first_version = self->versions - 1 - (self->cluster.node[self->editor] != NULL && self->versions > 1);
     s->has_begun = s->has_rounds = 0;
-<<<<<<< HEAD
-    s->last = (p2p_report){ .verdict = &s->verdict.verdict };
-=======
     P2P_TRY(p2p_stored_report_set(&s->last, &(p2p_report){ .statistics = &(p2p_statistics){ 0 } }));
->>>>>>> 76b311b32 (node: share p2p_statistics, and keep internal hooks out of the stable structs)
     if (s->disturbed && !isfinite(s->signal_at) && below(&self->random, 1) < 0.3)
         remove_checkpoints(s);
     cluster_log(&self->cluster, s->rank, "start");
