@@ -32,7 +32,7 @@ extern "C" {
     X(P2P_EUSER, -11, "a user callback failed")                                                                      \
     X(P2P_EAGAIN, -12, "the result is not ready yet; call again")                                                    \
     X(P2P_ECANCELED, -13, "the application cancelled the call")                                                      \
-    X(P2P_ENONFINITE, -14, "a submitted vector was rejected because it is not finite")
+    X(P2P_ENONFINITE, -14, "a submitted vector is not finite")
 
 /** The result of a function that can fail: P2P_OK or a negative error code. libp2popt(3) lists the codes. */
 typedef enum {

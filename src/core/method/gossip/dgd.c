@@ -151,12 +151,11 @@ static const p2p_stage stages[] = { { dgd_send_point, dgd_send, dgd_receive_poin
                     "order of mixing: before (cta) or after (atc) the gradient step", dgd, order),                   \
         P2PI_INT("local", "1", "1", "1e6", "number of local steps per round", dgd, local),                           \
         P2PI_INT("delay", "auto", "0", "1", "replaces order: 1 is cta, 0 is atc", dgd, delay), P2PI_END
-#define ROW(id, name, help, source, options, traits_, start_)                                                        \
-    P2PI_METHOD(id, dgd, mix, name, help, source, options, .traits = P2P_METHOD_PROX | (traits_), .start = start_,   \
-                .compressor = "identity", P2PI_STAGES(stages))
+#define ROW(id, name, help, source, options, ...)                                                                    \
+    P2PI_METHOD(id, dgd, mix, name, help, source, options, __VA_ARGS__, .compressor = "identity", P2PI_STAGES(stages))
 
 static const p2p_option dgd_options[] = { OPTIONS("auto") }, one_peer_options[] = { OPTIONS("atc") };
 ROW(dgd, "dgd", "DGD / D-PSGD: the baseline; approximate with a constant step size; supports robust aggregators",
-    "arXiv:1705.09056", dgd_options, P2P_METHOD_ROBUST, dgd_start);
+    "arXiv:1705.09056", dgd_options, .traits = P2P_METHOD_PROX | P2P_METHOD_ROBUST, .start = dgd_start);
 ROW(one_peer, "one-peer", "D-PSGD that sends one vector to one node per round", "arXiv:2110.13363", one_peer_options,
-    0, one_peer_start);
+    .traits = P2P_METHOD_PROX, .graph = P2P_GRAPH_PAIRS, .start = one_peer_start);
