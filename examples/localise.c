@@ -6,6 +6,7 @@
  */
 #include <math.h>
 #include <p2popt.h>
+#include <p2popt/option.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -15,7 +15,7 @@ enum { OPTION_LONG = 256, OPTION_JSON };
 enum { CLASS_MAX = 256, HELP_COLUMN = 21, CLASS_COLUMN = 14, OPTION_COLUMN = 8 };
 
 /* What can be listed: the families, and the swarm settings, which have options but no members. */
-enum { LIST_KEYS = P2P_FAMILY_COUNT, LIST_COUNT };
+enum { LIST_SETTINGS = P2P_FAMILY_COUNT, LIST_COUNT };
 static const char *const plurals[LIST_COUNT] = { "methods",     "compressors", "topologies", "mixings",  "problems",
                                                  "aggregators", "transports",  "attacks",    "channels", "settings" };
 static const char *const type_names[] = {
@@ -29,7 +29,7 @@ is_family(size_t family, const char *word)
 {
     if (strcmp(word, plurals[family]) == 0)
         return true;
-    return family != LIST_KEYS && strcmp(word, p2p_family_name((p2p_family)family)) == 0;
+    return family != LIST_SETTINGS && strcmp(word, p2p_family_name((p2p_family)family)) == 0;
 }
 
 static int
@@ -166,7 +166,7 @@ print_member(p2p_family family, const p2p_component_info *entry, bool full)
 }
 
 static void
-print_keys(bool full)
+print_settings(bool full)
 {
     if (full) {
         print_options(p2p_swarm_options());
@@ -221,8 +221,8 @@ print_choice(choice chosen, bool full)
 {
     const p2p_component_info *entry;
 
-    if (chosen.family == LIST_KEYS) {
-        print_keys(full);
+    if (chosen.family == LIST_SETTINGS) {
+        print_settings(full);
         return;
     }
     for (size_t i = 0; (entry = member_at(chosen.family, i)) != NULL; i++)
@@ -235,7 +235,7 @@ json_choice(choice chosen, json_t *list)
 {
     const p2p_component_info *entry;
 
-    if (chosen.family == LIST_KEYS) {
+    if (chosen.family == LIST_SETTINGS) {
         json_array_append_new(
             list, json_pack("{s:s, s:o}", "family", "settings", "options", json_options(p2p_swarm_options())));
         return;

@@ -15,6 +15,14 @@
 extern "C" {
 #endif
 
+/** The capacity of a p2p_text in bytes, including the terminating NUL. */
+enum { P2P_TEXT_MAX = 256 };
+
+/** A short NUL-terminated string that is passed by value and needs no freeing. This struct never changes. */
+typedef struct {
+    char s[P2P_TEXT_MAX];
+} p2p_text;
+
 /** The syntax of an option's value, and the C type in which it is stored. */
 typedef enum {
     P2P_OPT_INT,    /* int64_t; P2P_AUTO_INT for "auto" */

@@ -5,6 +5,7 @@
 #ifndef P2POPT_PLUGIN_H
 #define P2POPT_PLUGIN_H
 
+#include <p2popt/option.h>
 #include <p2popt/status.h>
 #include <p2popt/vector.h>
 

@@ -41,14 +41,6 @@ typedef enum {
 #undef P2P_STATUS_ENUM
 } p2p_status;
 
-/** The capacity of a p2p_text in bytes, including the terminating NUL. */
-enum { P2P_TEXT_MAX = 256 };
-
-/** A short NUL-terminated string that is passed by value and needs no freeing. This struct never changes. */
-typedef struct {
-    char s[P2P_TEXT_MAX];
-} p2p_text;
-
 /** Return a short description of a status code. The string is static, and is "unknown status" for an invalid code. */
 P2P_API const char *p2p_status_text(p2p_status status);
 
@@ -79,14 +71,14 @@ P2P_API p2p_status p2p_fail(p2p_status status, const char *format, ...) P2P_PRIN
             return p2p_tried_;                                                                                       \
     } while (0)
 
-/** Log levels, from the most to the least severe. */
-enum { P2P_LOG_ERROR, P2P_LOG_WARNING, P2P_LOG_NOTICE, P2P_LOG_DEBUG };
+/** The severity of a log message, from the most to the least severe. */
+typedef enum { P2P_LOG_ERROR, P2P_LOG_WARNING, P2P_LOG_NOTICE, P2P_LOG_DEBUG } p2p_log_level;
 
 /**
- * Callback that receives log messages. It runs on the thread of node `rank`. `level` is one of P2P_LOG_*, and `line`
- * is a single line without a newline, valid only during the call.
+ * Callback that receives log messages. It runs on the thread of node `rank`. `line` is a single line without a
+ * newline, valid only during the call.
  */
-typedef void p2p_log_fn(void *user, int level, size_t rank, const char *line);
+typedef void p2p_log_fn(void *user, p2p_log_level level, size_t rank, const char *line);
 
 #ifdef __cplusplus
 }

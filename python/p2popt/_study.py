@@ -11,7 +11,7 @@ from .solving import byzantine_flags, objective_of, optimum_of, start_model
 from .swarm import Swarm
 
 CONTROL = "no communication"
-PROBLEM_KEYS = "problem", "shard", "site_rows", "batch", "batch_shuffle", "dtype", "start"
+PROBLEM_SETTINGS = "problem", "shard", "site_rows", "batch", "batch_shuffle", "dtype", "start"
 _LOCAL_STEPS_MAX = 1_000_000
 _logger = logging.getLogger("p2popt")
 
@@ -106,7 +106,7 @@ class Study:
     def control(self, settings: dict[str, Any]) -> list[Contestant]:
         """Return the baseline that trains alone and averages once, or [] if the problem (such as a VI) has none."""
         method = f"local-sgd:step=auto*{{1}},tau={min(settings['rounds'], _LOCAL_STEPS_MAX)}"
-        shared = {key: settings[key] for key in ("nodes", *PROBLEM_KEYS) if key in settings}
+        shared = {key: settings[key] for key in ("nodes", *PROBLEM_SETTINGS) if key in settings}
         control = Contestant(CONTROL, {**shared, "topology": "star", "method": method, "rounds": 1, "tolerance": 0})
         try:
             self.pilot(control)

@@ -14,7 +14,7 @@ from numpy.typing import ArrayLike
 from ._arguments import check_arguments
 from ._library import ffi, lib, text
 from ._measure import FIELDS, Measure, Trial
-from ._study import CONTROL, PROBLEM_KEYS, Contestant, Study, settings_of_seed, step_grid
+from ._study import CONTROL, PROBLEM_SETTINGS, Contestant, Study, settings_of_seed, step_grid
 from .errors import InvalidArgument, check
 from .solving import for_table, node_count
 
@@ -210,7 +210,7 @@ def _log_notices(standings: dict[str, ComparisonRow]) -> None:
 
 def _contestant(label: str | None, entry: Entry, common: dict[str, Any]) -> Contestant:
     own = dict(entry) if isinstance(entry, Mapping) else {"method": entry}
-    if "method" not in own or not own.keys().isdisjoint({"nodes", "rounds", "seed", "byzantine", *PROBLEM_KEYS}):
+    if "method" not in own or not own.keys().isdisjoint({"nodes", "rounds", "seed", "byzantine", *PROBLEM_SETTINGS}):
         raise InvalidArgument(
             f"methods has {entry!r}: expected a 'method' entry and no settings that define the problem"
         )

@@ -126,7 +126,7 @@ report(void *user, const p2p_report *r)
 }
 
 static void
-log_line(void *user, int level, size_t rank, const char *line)
+log_line(void *user, p2p_log_level level, size_t rank, const char *line)
 {
     (void)user;
     if (level <= 1)

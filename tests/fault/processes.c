@@ -104,7 +104,7 @@ on_report(void *user, const p2p_report *r)
 }
 
 static void
-on_log(void *user, int level, size_t rank, const char *line)
+on_log(void *user, p2p_log_level level, size_t rank, const char *line)
 {
     process_event n = { .kind = EVENT_LOG, .rank = (uint32_t)rank };
 

@@ -17,7 +17,7 @@
 static char logs[SITES][1 << 18];
 
 static void
-keep(void *user, int level, size_t site, const char *line)
+keep(void *user, p2p_log_level level, size_t site, const char *line)
 {
     const size_t used = strlen(logs[site]);
 

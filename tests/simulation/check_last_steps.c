@@ -76,7 +76,7 @@ fate(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
 }
 
 static void
-on_log(void *user, int level, size_t rank, const char *line)
+on_log(void *user, p2p_log_level level, size_t rank, const char *line)
 {
     site_view *s = &((trial *)user)->of[rank];
 

@@ -112,7 +112,7 @@ on_report(void *user, const p2p_report *report)
 }
 
 static void
-on_log(void *user, int level, size_t rank, const char *line)
+on_log(void *user, p2p_log_level level, size_t rank, const char *line)
 {
     (void)level;
     printf("# %8.2f node %zu: %s\n", now(user), rank, line);

@@ -123,7 +123,7 @@ cluster_log(const cluster *self, size_t site, const char *format, ...)
 }
 
 void
-cluster_on_log(void *user, int level, size_t rank, const char *line)
+cluster_on_log(void *user, p2p_log_level level, size_t rank, const char *line)
 {
     (void)level;
     cluster_log(user, rank, "%s", line);

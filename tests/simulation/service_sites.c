@@ -75,7 +75,7 @@ on_round(void *user, uint32_t round)
 }
 
 static void
-on_log(void *user, int level, size_t rank, const char *line)
+on_log(void *user, p2p_log_level level, size_t rank, const char *line)
 {
     service *self = ((service_site *)user)->service;
 

@@ -128,7 +128,7 @@ on_round(void *user, uint32_t round)
 }
 
 static void
-on_log(void *user, int level, size_t rank, const char *line)
+on_log(void *user, p2p_log_level level, size_t rank, const char *line)
 {
     cluster_on_log(&((site *)user)->scenario->cluster, level, rank, line);
 }

@@ -249,7 +249,7 @@ world_gap(const world *self, const double *x)
 }
 
 void
-world_print_log(void *user, int level, size_t site, const char *line)
+world_print_log(void *user, p2p_log_level level, size_t site, const char *line)
 {
     (void)level;
     printf("# %9.2f site %zu: %s\n", world_now(user), site, line);

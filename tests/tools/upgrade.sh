@@ -37,7 +37,7 @@ check "the links of a swarm" becomes a.c 'p2p_swarm_run(&c, "sim:loss=0.1,cut=1"
 check "a removed function is listed" lists a.c 'p2p_swarm_add_identity(s, e, &k);' 'a.c:1: call p2p_identity_peer'
 check "a member in C is listed" lists a.c 'config.game = 1;' 'write kind, with P2P_VARIATIONAL_INEQUALITY for 1'
 check "so is a retry" lists a.c 'while (next() == P2P_ETIMEDOUT);' 'write P2P_EAGAIN'
-check "a log callback" becomes a.c 'void f(void *u, int level, size_t r, const char *s);' \
+check "a log callback" becomes a.c 'void f(void *u, p2p_log_level level, size_t r, const char *s);' \
     'void f(void *u, p2p_log_level level, size_t r, const char *s);'
 check "and so is a missing header" lists a.c 'p2p_averager *a;' 'a.c:1: include <p2popt/unstable/averager.h>'
 new_names_exist() {

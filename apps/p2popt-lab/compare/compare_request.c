@@ -36,9 +36,9 @@ const command_option compare_options[] = {
     { "compressor", OPTION_COMPRESSOR, "COMPRESSOR",
       "compressor for the preceding --method, or for all if given first [auto]" },
     { "label", OPTION_COLUMN, "COLUMN", "column of FILE to predict" },
-    PROBLEM_KEYS,
+    PROBLEM_SETTINGS,
     { "nodes", OPTION_NODES, "N", "number of nodes [from the topology]" },
-    SWARM_KEY("topology", "TOPOLOGY", NULL),
+    SWARM_SETTING("topology", "TOPOLOGY", NULL),
     { "measure", OPTION_MEASURE, "MEASURE",
       "output field to compare, or an expression such as 'round when gap <= 1e-6' [depends on the problem]" },
     { "jobs", OPTION_JOBS, "N", "number of parallel runs [1]" },
@@ -62,7 +62,7 @@ const command_option compare_options[] = {
     { "json", OPTION_JSON, NULL, "print only a JSON object on standard output" },
     { "quiet", OPTION_QUIET, NULL, "do not print progress" },
     { "optimum", OPTION_OPTIMUM, "auto|solve|none|FILE", "source of the known optimum [auto]" },
-    SWARM_KEY("report-every", NULL, "rounds between reports [1% of the rounds; 0.1% for a measure with when]"),
+    SWARM_SETTING("report-every", NULL, "rounds between reports [1% of the rounds; 0.1% for a measure with when]"),
     { NULL, 0, NULL, NULL },
 };
 
@@ -162,9 +162,9 @@ compare_request_read(compare_request *self, const command *cmd, p2p_swarm *swarm
 
     *self = (compare_request){ .config.seed = 1, .jobs = 1 };
     while ((opt = command_next_option(cmd, argc, argv)) != -1)
-        if (swarm_arguments_is_key(opt)) {
+        if (swarm_arguments_is_setting(opt)) {
             swarm_arguments_take(cmd, swarm, opt, optarg);
-            add_option(&r, swarm_arguments_key(opt), optarg);
+            add_option(&r, swarm_arguments_setting(opt), optarg);
         } else
             take_option(&r, opt);
     if (optind < argc)

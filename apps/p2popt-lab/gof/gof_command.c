@@ -91,14 +91,14 @@ print_json(const fit *f, const gof_verdict *v)
 
 /* Read the configuration, and let the command-line options override its settings. */
 static p2p_status
-make_swarm_keys(fit *f)
+apply_settings(fit *f)
 {
-    static const char *const keys[] = { "topology", "data", "shard", "seed" };
+    static const char *const settings[] = { "topology", "data", "shard", "seed" };
 
     P2P_TRY(f->swarm_file != NULL ? p2p_swarm_read(&f->swarm, f->swarm_file) : p2p_swarm_new(&f->swarm));
-    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
+    for (size_t i = 0; i < sizeof settings / sizeof *settings; i++)
         if (f->given[i] != NULL)
-            P2P_TRY(p2p_swarm_set(f->swarm, keys[i], f->given[i]));
+            P2P_TRY(p2p_swarm_set(f->swarm, settings[i], f->given[i]));
     f->test.seed = strtoull(p2p_swarm_get(f->swarm, "seed"), NULL, 10);
     return P2P_OK;
 }
@@ -106,7 +106,7 @@ make_swarm_keys(fit *f)
 static p2p_status
 make_swarm(fit *f)
 {
-    P2P_TRY(make_swarm_keys(f));
+    P2P_TRY(apply_settings(f));
     return swarm_part_fill(f->swarm, (size_t)f->nodes);
 }
 
@@ -199,7 +199,7 @@ run_experiment(fit *f)
         f->experiment.trials = TRIALS;
     f->experiment.reference = f->reference;
     f->experiment.level = f->level;
-    st = make_swarm_keys(f);
+    st = apply_settings(f);
     if (st == P2P_OK)
         st = gof_errors_measure(&errors, &f->experiment, &f->test);
     p2p_swarm_destroy(&f->swarm);

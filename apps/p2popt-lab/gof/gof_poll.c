@@ -177,7 +177,7 @@ settle(const gof_poll *poll, size_t diameter)
 {
     const unsigned most = 1u << poll->bits;
     char text[4][P2P_TEXT_MAX];
-    const char *const keys[][2] = {
+    const char *const settings[][2] = {
         { "method", text[0] },      { "compressor", text[1] }, { "aggregator", text[2] }, { "rounds", text[3] },
         { "granularity", "model" }, { "chunk-size", "0" },     { "channel", "none" },     { "dtype", "f32" },
         { "tolerance", "0" },       { "batch", "0" },          { "report-every", "0" },
@@ -187,8 +187,8 @@ settle(const gof_poll *poll, size_t diameter)
     snprintf(text[1], sizeof text[1], "round:limit=%u,code=best", most);
     snprintf(text[2], sizeof text[2], "union:most=%u", most);
     snprintf(text[3], sizeof text[3], "%zu", 2 * diameter + 1);
-    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
-        P2P_TRY(p2p_swarm_set(poll->swarm, keys[i][0], keys[i][1]));
+    for (size_t i = 0; i < sizeof settings / sizeof *settings; i++)
+        P2P_TRY(p2p_swarm_set(poll->swarm, settings[i][0], settings[i][1]));
     return P2P_OK;
 }
 

@@ -34,13 +34,13 @@ enum { SETTINGS_MAX = 40, VALUES_MAX = 256, LINE_SIZE = 8192, WORD_SIZE = 1024 }
 
 static const command_option options[] = {
     OPTION_GROUP(GROUP_COMMON),
-    PROBLEM_KEYS,
+    PROBLEM_SETTINGS,
     { "output", OPTION_OUTPUT, "FILE", "tab-separated output file; an existing file is resumed" },
     { "nodes", OPTION_NODES, "N", "number of nodes [from the topology]" },
     { "jobs", OPTION_JOBS, "N", "number of parallel runs [1]" },
-    SWARM_KEY("method", "METHOD", "optimisation method; with --max-byzantine, the default is auto [cold]"),
-    SWARM_KEY("compressor", "COMPRESSOR", "message compressor; auto selects the method's default [auto]"),
-    SWARM_KEY("topology", "TOPOLOGY", NULL),
+    SWARM_SETTING("method", "METHOD", "optimisation method; with --max-byzantine, the default is auto [cold]"),
+    SWARM_SETTING("compressor", "COMPRESSOR", "message compressor; auto selects the method's default [auto]"),
+    SWARM_SETTING("topology", "TOPOLOGY", NULL),
     OPTION_GROUP(GROUP_METHOD),
     OPTION_GROUP(GROUP_MESSAGES),
     { "ratio", OPTION_RATIO, "R", "minimum compression ratio, for compressors without options" },
@@ -132,7 +132,7 @@ take(sweep *s, p2p_swarm *checked, int opt)
         progress_quiet();
         break;
     default:
-        if (swarm_arguments_is_key(opt))
+        if (swarm_arguments_is_setting(opt))
             swarm_arguments_take(&self, checked, opt, optarg);
         add_value(s, command_row_of(&self, opt)->name, optarg);
     }

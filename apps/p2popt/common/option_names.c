@@ -154,9 +154,9 @@ with_options(const char *message)
     snprintf(text.s, sizeof text.s, "%s", message);
     for (size_t i = 0; i < sizeof settings / sizeof *settings; i++)
         replace_all(&text, settings[i][0], settings[i][1]);
-    for (const p2p_option *key = p2p_swarm_options(); key->key != NULL; key++) {
-        snprintf(setting, sizeof setting, "`%s`", key->key);
-        snprintf(option, sizeof option, "--%s", key->key);
+    for (const p2p_option *entry = p2p_swarm_options(); entry->key != NULL; entry++) {
+        snprintf(setting, sizeof setting, "`%s`", entry->key);
+        snprintf(option, sizeof option, "--%s", entry->key);
         replace_all(&text, setting, option);
     }
     if (is_node)

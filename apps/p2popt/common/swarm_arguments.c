@@ -11,16 +11,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { FIRST_KEY = 2000, MAX_ROWS = 160, MAX_KEYS = 48, KEY_SIZE = 32, HELP_SIZE = 320 };
+enum { FIRST_SETTING = 2000, MAX_ROWS = 160, SETTINGS_MAX = 48, NAME_SIZE = 32, HELP_SIZE = 320 };
 
 /* Texts of the joined table: names without their aliases, and "meaning [default]". */
-static char names[MAX_KEYS][KEY_SIZE], helps[MAX_KEYS][HELP_SIZE];
-static unsigned char given[MAX_KEYS];
+static char names[SETTINGS_MAX][NAME_SIZE], helps[SETTINGS_MAX][HELP_SIZE];
+static unsigned char given[SETTINGS_MAX];
 
-static const char *const headings[P2P_KEYS_UNLISTED] = {
-    [P2P_KEYS_COMMON] = GROUP_COMMON,       [P2P_KEYS_DATA] = GROUP_DATA,       [P2P_KEYS_METHOD] = GROUP_METHOD,
-    [P2P_KEYS_MESSAGES] = GROUP_MESSAGES,   [P2P_KEYS_NETWORK] = GROUP_NETWORK, [P2P_KEYS_FAILURES] = GROUP_FAILURES,
-    [P2P_KEYS_BYZANTINE] = GROUP_BYZANTINE, [P2P_KEYS_OUTPUT] = GROUP_OUTPUT,
+static const char *const headings[P2P_SETTINGS_UNLISTED] = {
+    [P2P_SETTINGS_COMMON] = GROUP_COMMON,       [P2P_SETTINGS_DATA] = GROUP_DATA,
+    [P2P_SETTINGS_METHOD] = GROUP_METHOD,       [P2P_SETTINGS_MESSAGES] = GROUP_MESSAGES,
+    [P2P_SETTINGS_NETWORK] = GROUP_NETWORK,     [P2P_SETTINGS_FAILURES] = GROUP_FAILURES,
+    [P2P_SETTINGS_BYZANTINE] = GROUP_BYZANTINE, [P2P_SETTINGS_OUTPUT] = GROUP_OUTPUT,
 };
 
 /* Option rows that are not generated from the settings. */
@@ -28,13 +29,13 @@ static const command_option further_rows[] = {
     OPTION_GROUP(GROUP_METHOD),
     PLUGIN_OPTION,
     OPTION_GROUP(GROUP_OUTPUT),
-    SWARM_KEY("report-every", NULL,
-              "rounds between progress reports; 0 reports only the last round [1% of the rounds, at most 100]"),
+    SWARM_SETTING("report-every", NULL,
+                  "rounds between progress reports; 0 reports only the last round [1% of the rounds, at most 100]"),
     { NULL, 0, NULL, NULL }
 };
 
 static const char *
-argument_of(const p2p_option *key)
+argument_of(const p2p_option *setting)
 {
     static const char *const by_type[] = {
         [P2P_OPT_INT] = "N",       [P2P_OPT_REAL] = "X",    [P2P_OPT_COUNT] = "COUNT",
@@ -42,7 +43,7 @@ argument_of(const p2p_option *key)
         [P2P_OPT_TIME] = "TIME",   [P2P_OPT_SIZE] = "SIZE", [P2P_OPT_RATE] = "RATE",
     };
 
-    return key->type == P2P_OPT_CHOICE ? key->min : by_type[key->type];
+    return setting->type == P2P_OPT_CHOICE ? setting->min : by_type[setting->type];
 }
 
 static bool
@@ -70,41 +71,41 @@ completed(command_option row)
 {
     int i = 0;
 
-    if (row.code != OPTION_SWARM_KEY && row.code != OPTION_CHOSEN_KEY)
+    if (row.code != OPTION_SWARM_SETTING && row.code != OPTION_CHOSEN_SETTING)
         return row;
     for (; strcmp(names[i], row.name) != 0; i++)
         assert(names[i][0] != '\0');
-    if (row.code == OPTION_CHOSEN_KEY)
+    if (row.code == OPTION_CHOSEN_SETTING)
         row.help = with_change(helps[i], row.help);
     return (command_option){ .name = row.name,
-                             .code = FIRST_KEY + i,
+                             .code = FIRST_SETTING + i,
                              .argument = row.argument != NULL ? row.argument : argument_of(&p2p_swarm_options()[i]),
                              .help = row.help != NULL ? row.help : helps[i] };
 }
 
 /* A swarm stores yes as 1, and a time in seconds. */
 static void
-describe_key(char help[HELP_SIZE], const p2p_option *key, const char *value)
+describe_setting(char help[HELP_SIZE], const p2p_option *setting, const char *value)
 {
     const p2p_quantity_text time = p2p_quantity_format(P2P_TIME, strtod(value, NULL));
     const bool is_auto = strcmp(value, "auto") == 0;
 
-    if (key->type == P2P_OPT_TIME && !is_auto)
+    if (setting->type == P2P_OPT_TIME && !is_auto)
         value = time.s;
-    if (key->type == P2P_OPT_BOOL && !is_auto)
+    if (setting->type == P2P_OPT_BOOL && !is_auto)
         value = strcmp(value, "1") == 0 ? "yes" : "no";
-    snprintf(help, HELP_SIZE, value[0] != '\0' ? "%s [%s]" : "%s", key->help, value);
+    snprintf(help, HELP_SIZE, value[0] != '\0' ? "%s [%s]" : "%s", setting->help, value);
 }
 
 static void
-describe_keys(const p2p_swarm *defaults)
+describe_settings(const p2p_swarm *defaults)
 {
-    const p2p_option *key = p2p_swarm_options();
+    const p2p_option *setting = p2p_swarm_options();
 
-    for (size_t i = 0; key[i].key != NULL; i++) {
-        assert(i + 1 < MAX_KEYS);
-        snprintf(names[i], KEY_SIZE, "%.*s", (int)strcspn(key[i].key, "|"), key[i].key);
-        describe_key(helps[i], &key[i], p2p_swarm_get(defaults, names[i]));
+    for (size_t i = 0; setting[i].key != NULL; i++) {
+        assert(i + 1 < SETTINGS_MAX);
+        snprintf(names[i], NAME_SIZE, "%.*s", (int)strcspn(setting[i].key, "|"), setting[i].key);
+        describe_setting(helps[i], &setting[i], p2p_swarm_get(defaults, names[i]));
     }
 }
 
@@ -116,20 +117,21 @@ swarm_arguments_join(const command *own, const p2p_swarm *defaults)
     command self = *own;
     size_t n = 0;
 
-    describe_keys(defaults);
-    for (p2p_key_group group = 0; group < P2P_KEYS_UNLISTED; group++)
+    describe_settings(defaults);
+    for (p2p_setting_group group = 0; group < P2P_SETTINGS_UNLISTED; group++)
         joined[n++] = (command_option)OPTION_GROUP(headings[group]);
     for (const command_option *row = own->options; row->name != NULL; row++)
         joined[n++] = completed(*row);
     for (const command_option *row = further_rows; row->name != NULL; row++)
         if (command_row_is_group(row) || !has_row(own->options, row->name))
             joined[n++] = completed(*row);
-    for (p2p_key_group group = 0; group < P2P_KEYS_UNLISTED; group++) {
+    for (p2p_setting_group group = 0; group < P2P_SETTINGS_UNLISTED; group++) {
         joined[n++] = (command_option)OPTION_GROUP(headings[group]);
         for (size_t i = 0; names[i][0] != '\0'; i++)
-            if (p2p_swarm_key_usage(i).group == group && !has_row(joined, names[i]) &&
+            if (p2p_swarm_setting_usage(i).group == group && !has_row(joined, names[i]) &&
                 option_successor(own->name, names[i]) == NULL)
-                joined[n++] = completed((command_option)SWARM_KEY(names[i], p2p_swarm_key_usage(i).argument, NULL));
+                joined[n++] =
+                    completed((command_option)SWARM_SETTING(names[i], p2p_swarm_setting_usage(i).argument, NULL));
     }
     assert(n < MAX_ROWS);
     self.options = joined;
@@ -137,21 +139,21 @@ swarm_arguments_join(const command *own, const p2p_swarm *defaults)
 }
 
 bool
-swarm_arguments_is_key(int opt)
+swarm_arguments_is_setting(int opt)
 {
-    return opt >= FIRST_KEY && opt < FIRST_KEY + MAX_KEYS;
+    return opt >= FIRST_SETTING && opt < FIRST_SETTING + SETTINGS_MAX;
 }
 
 const char *
-swarm_arguments_key(int opt)
+swarm_arguments_setting(int opt)
 {
-    return names[opt - FIRST_KEY];
+    return names[opt - FIRST_SETTING];
 }
 
 void
 swarm_arguments_take(const command *self, p2p_swarm *swarm, int opt, const char *argument)
 {
-    const char *name = swarm_arguments_key(opt), *shown = strlen(argument) < P2P_TEXT_MAX ? argument : "...";
+    const char *name = swarm_arguments_setting(opt), *shown = strlen(argument) < P2P_TEXT_MAX ? argument : "...";
 
     if (strcmp(name, "rounds") == 0 && strcmp(argument, "unlimited") == 0 && !has_row(self->options, "max-nodes"))
         exit(command_usage_error(
@@ -159,7 +161,7 @@ swarm_arguments_take(const command *self, p2p_swarm *swarm, int opt, const char 
             "--rounds unlimited: expected a number or auto; continuous mode is set up with p2popt init or invite"));
     if (p2p_swarm_set(swarm, name, argument) != P2P_OK)
         exit(command_usage_error(self, "--%s %s: %s", name, shown, p2p_last_error()));
-    given[opt - FIRST_KEY] = strcmp(argument, "auto") != 0;
+    given[opt - FIRST_SETTING] = strcmp(argument, "auto") != 0;
 }
 
 uint32_t
@@ -171,10 +173,10 @@ swarm_arguments_rounds(const p2p_swarm *swarm)
 }
 
 bool
-swarm_arguments_given(const char *key)
+swarm_arguments_given(const char *setting)
 {
-    for (size_t i = 0; i < MAX_KEYS; i++)
-        if (strcmp(names[i], key) == 0)
+    for (size_t i = 0; i < SETTINGS_MAX; i++)
+        if (strcmp(names[i], setting) == 0)
             return given[i];
     return false;
 }
@@ -194,10 +196,10 @@ swarm_arguments_check(const command *self, const p2p_swarm *swarm)
 const char *const *
 swarm_arguments_all_given(const char *further)
 {
-    static const char *list[MAX_KEYS + 2];
+    static const char *list[SETTINGS_MAX + 2];
     size_t n = 0;
 
-    for (size_t i = 0; i < MAX_KEYS; i++)
+    for (size_t i = 0; i < SETTINGS_MAX; i++)
         if (given[i])
             list[n++] = names[i];
     list[n] = further;

@@ -8,16 +8,16 @@
 
 #include <string.h>
 
-enum { OPTION_CHOSEN_KEY = 1998, OPTION_SWARM_KEY };
+enum { OPTION_CHOSEN_SETTING = 1998, OPTION_SWARM_SETTING };
 
 /* clang-format off */
 /** Places a setting in an option table. A NULL argument or help text is taken from the setting's definition. */
-#define SWARM_KEY(name, argument, help) { name, OPTION_SWARM_KEY, argument, help }
+#define SWARM_SETTING(name, argument, help) { name, OPTION_SWARM_SETTING, argument, help }
 /** The same for a setting whose default --method auto may change. The help appends the change to the default. */
-#define CHOSEN_KEY(name, change) { name, OPTION_CHOSEN_KEY, NULL, change }
-#define PROBLEM_KEYS \
-    SWARM_KEY("data", "FILE", "data file, or sample:NAME for a built-in data set; by default, its rows are divided among the nodes"), \
-    SWARM_KEY("problem", "PROBLEM", NULL)
+#define CHOSEN_SETTING(name, change) { name, OPTION_CHOSEN_SETTING, NULL, change }
+#define PROBLEM_SETTINGS \
+    SWARM_SETTING("data", "FILE", "data file, or sample:NAME for a built-in data set; by default, its rows are divided among the nodes"), \
+    SWARM_SETTING("problem", "PROBLEM", NULL)
 /* clang-format on */
 
 /**
@@ -29,9 +29,9 @@ enum { OPTION_CHOSEN_KEY = 1998, OPTION_SWARM_KEY };
 command swarm_arguments_join(const command *own, const p2p_swarm *defaults);
 
 /** Returns true if this option code belongs to a setting. */
-bool swarm_arguments_is_key(int opt);
+bool swarm_arguments_is_setting(int opt);
 /** Returns the name of the setting with this option code. */
-const char *swarm_arguments_key(int opt);
+const char *swarm_arguments_setting(int opt);
 
 /** Apply that setting to the swarm. Exits with a usage error if the value is invalid. */
 void swarm_arguments_take(const command *self, p2p_swarm *swarm, int opt, const char *argument);
@@ -40,15 +40,15 @@ void swarm_arguments_take(const command *self, p2p_swarm *swarm, int opt, const 
 void swarm_arguments_check(const command *self, const p2p_swarm *swarm);
 
 /** Returns true if swarm_arguments_take has given the setting a value other than auto. */
-bool swarm_arguments_given(const char *key);
+bool swarm_arguments_given(const char *setting);
 /** Returns a NULL-terminated list of the settings that the user gave, plus `further` unless it is NULL. */
 const char *const *swarm_arguments_all_given(const char *further);
 /** Returns the `rounds` setting as a number. For auto, this is the length of a run without convergence checks. */
 uint32_t swarm_arguments_rounds(const p2p_swarm *swarm);
 /** Only commands with this option can create a swarm with dynamic membership or in continuous mode. */
 #define SEATS_OPTION                                                                                                 \
-    SWARM_KEY("max-nodes", "N",                                                                                      \
-              "maximum number of members; setting it lets new sites join while the swarm is running")
+    SWARM_SETTING("max-nodes", "N",                                                                                  \
+                  "maximum number of members; setting it lets new sites join while the swarm is running")
 
 /** Returns true if the swarm uses dynamic membership. */
 static inline bool

@@ -104,7 +104,7 @@ on_wait(void *user)
 }
 
 static void
-on_log(void *user, int level, size_t rank, const char *line)
+on_log(void *user, p2p_log_level level, size_t rank, const char *line)
 {
     const site_meeting *self = user;
 

@@ -5,7 +5,7 @@
 #include <p2popt/node.h>
 
 static inline const char *
-log_level_name(int level)
+log_level_name(p2p_log_level level)
 {
     static const char *const names[] = { "error", "warning", "notice", "debug" };
 

@@ -24,7 +24,7 @@ static const char placeholder[] = "{rank}";
 static const command_option options[] = {
     OPTION_GROUP("With a launcher such as mpirun or srun"),
     LABEL_OPTION,
-    PROBLEM_KEYS,
+    PROBLEM_SETTINGS,
     { "interface", OPTION_INTERFACE, "NAME",
       "network interface to listen on [the one that the host name resolves to]" },
     METHOD_CHOICE_OPTIONS(CLUSTER_LINKS),
@@ -67,7 +67,7 @@ node_launch_take(node_launch *self, int opt, const char *argument)
     }
     if (opt == OPTION_LABEL)
         self->table.label = argument;
-    else if (swarm_arguments_is_key(opt))
+    else if (swarm_arguments_is_setting(opt))
         swarm_arguments_take(&self->command, self->swarm, opt, argument);
     else if (!method_choice_take(&self->command, &self->choice, self->swarm, opt, argument))
         return false;
@@ -238,7 +238,7 @@ choose(void *user, p2p_swarm *swarm, size_t nodes)
 }
 
 static void
-print_warning(void *user, int level, size_t rank, const char *line)
+print_warning(void *user, p2p_log_level level, size_t rank, const char *line)
 {
     (void)user;
     (void)level;
@@ -249,16 +249,16 @@ print_warning(void *user, int level, size_t rank, const char *line)
 static void
 warn_of_replaced(const node_launch *self, const p2p_swarm *given)
 {
-    for (const char *const *key = swarm_arguments_all_given(NULL); *key != NULL; key++) {
-        const char *own = p2p_swarm_get(given, *key), *taken = p2p_swarm_get(self->swarm, *key);
-        const p2p_spec *spec = p2p_swarm_spec(given, *key);
+    for (const char *const *setting = swarm_arguments_all_given(NULL); *setting != NULL; setting++) {
+        const char *own = p2p_swarm_get(given, *setting), *taken = p2p_swarm_get(self->swarm, *setting);
+        const p2p_spec *spec = p2p_swarm_spec(given, *setting);
 
-        if (spec != NULL && strcmp(spec->s, p2p_swarm_spec(self->swarm, *key)->s) == 0)
+        if (spec != NULL && strcmp(spec->s, p2p_swarm_spec(self->swarm, *setting)->s) == 0)
             continue;
-        if (strcmp(*key, "data") != 0 &&
+        if (strcmp(*setting, "data") != 0 &&
             (strncmp(own, taken, strlen(own)) != 0 || strchr(":,", taken[strlen(own)]) == NULL))
             fprintf(stderr, "p2popt node: warning: rank %zu was given --%s %s, but uses %s from rank 0\n",
-                    self->launcher.rank, *key, own, taken);
+                    self->launcher.rank, *setting, own, taken);
     }
 }
 

@@ -44,7 +44,7 @@ typedef struct {
     saving_arguments saving;
     site_arguments site;
     web_page page;
-    int log_level;
+    p2p_log_level log_level;
     bool json, allow_missing;
     bool is_launched; /* a launcher gives the rank, and the node makes its key */
     bool is_quiet;    /* only warnings and errors are printed, because rank 0 reports the run */

@@ -134,7 +134,7 @@ on_report(void *user, const p2p_report *r)
 }
 
 static void
-on_log(void *user, int level, size_t rank, const char *line)
+on_log(void *user, p2p_log_level level, size_t rank, const char *line)
 {
     (void)user;
     if (level <= P2P_LOG_WARNING)
@@ -146,7 +146,7 @@ static p2p_status
 set_up(const probing *self)
 {
     char method[64], rounds[32];
-    const char *const keys[][2] = {
+    const char *const settings[][2] = {
         { "method", method },       { "rounds", rounds },    { "compressor", "identity" },
         { "granularity", "model" }, { "chunk-size", "0" },   { "aggregator", "mean" },
         { "channel", "none" },      { "dtype", "f64" },      { "tolerance", "0" },
@@ -158,8 +158,8 @@ set_up(const probing *self)
         P2P_TRY(p2p_swarm_set(self->swarm, "connect-timeout", "600"));
     snprintf(method, sizeof method, "probe:silent=%lld", self->rounds);
     snprintf(rounds, sizeof rounds, "%lld", 2 * self->rounds);
-    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
-        P2P_TRY(p2p_swarm_set(self->swarm, keys[i][0], keys[i][1]));
+    for (size_t i = 0; i < sizeof settings / sizeof *settings; i++)
+        P2P_TRY(p2p_swarm_set(self->swarm, settings[i][0], settings[i][1]));
     return P2P_OK;
 }
 

@@ -111,11 +111,11 @@ earlier_result_keep_fuller(const char *folder, const failed_sites *failed)
 static uint64_t
 digest_of_continuous(size_t rank, const p2p_swarm *swarm)
 {
-    static const char *const keys[] = { "name", "problem", "data", "shard", "seed" };
+    static const char *const settings[] = { "name", "problem", "data", "shard", "seed" };
     uint64_t digest = byte_digest_add_text(BYTE_DIGEST_START, p2p_swarm_public_key(swarm, rank));
 
-    for (size_t k = 0; k < sizeof keys / sizeof *keys; k++)
-        digest = byte_digest_add_text(digest, p2p_swarm_get(swarm, keys[k]));
+    for (size_t k = 0; k < sizeof settings / sizeof *settings; k++)
+        digest = byte_digest_add_text(digest, p2p_swarm_get(swarm, settings[k]));
     return digest;
 }
 

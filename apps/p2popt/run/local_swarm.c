@@ -340,7 +340,7 @@ on_report(void *user, const p2p_report *report, const p2p_report_details *detail
 }
 
 static void
-on_log(void *user, int level, const char *line)
+on_log(void *user, p2p_log_level level, const char *line)
 {
     child *c = user;
 

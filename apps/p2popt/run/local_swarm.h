@@ -13,7 +13,7 @@ typedef struct local_swarm local_swarm;
 typedef struct {
     void *user;
     void (*report)(void *user, const p2p_report *report, const p2p_report_details *details);
-    void (*log)(void *user, int level, size_t rank, const char *line);
+    void (*log)(void *user, p2p_log_level level, size_t rank, const char *line);
     /** A node that ended without its last report; why is one line. */
     void (*lost)(void *user, size_t rank, const char *why);
     /** The nodes have been asked to end after the round that all can reach. */

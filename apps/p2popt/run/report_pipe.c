@@ -112,7 +112,7 @@ report_pipe_health(int fd, const p2p_health *health, const p2p_statistics *stati
 }
 
 bool
-report_pipe_log(int fd, int level, const char *line)
+report_pipe_log(int fd, p2p_log_level level, const char *line)
 {
     return write_record(fd, RECORD_LOG, level, (piece[PIECES]){ text_piece(line) });
 }

@@ -13,7 +13,7 @@ enum { REPORT_PIPE_MAX = 1 << 30 };
 bool report_pipe_report(int fd, const p2p_report *report, const p2p_report_details *details);
 bool report_pipe_health(int fd, const p2p_health *health, const p2p_statistics *statistics,
                         const p2p_neighbour *neighbours);
-bool report_pipe_log(int fd, int level, const char *line);
+bool report_pipe_log(int fd, p2p_log_level level, const char *line);
 bool report_pipe_failure(int fd, p2p_status status, const char *message);
 
 /** The reading end: bytes that have come in, and what to do with whole records. */
@@ -25,7 +25,7 @@ typedef struct {
 typedef struct {
     void *user;
     void (*report)(void *user, const p2p_report *report, const p2p_report_details *details);
-    void (*log)(void *user, int level, const char *line);
+    void (*log)(void *user, p2p_log_level level, const char *line);
     void (*failure)(void *user, p2p_status status, const char *message);
     p2p_health_fn *health;
 } report_handlers;

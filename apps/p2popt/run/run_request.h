@@ -16,8 +16,8 @@ typedef struct {
     const char *transport, *output, *optimum, *log_level, *tuned, *profile;
     const char *byzantine; /* NULL: all nodes are honest */
     bool json, quiet, allow_missing;
-    int level;  /* number of log_level */
-    bool spare; /* the run may report less often than the default */
+    p2p_log_level level; /* number of log_level */
+    bool spare;          /* the run may report less often than the default */
     saving_arguments saving;
     planned_kill kill;
     short_form table;

@@ -31,21 +31,22 @@ enum { MAX_NODES = 100000 };
 static const command_option options[] = {
     OPTION_GROUP(GROUP_COMMON),
     LABEL_OPTION,
-    PROBLEM_KEYS,
+    PROBLEM_SETTINGS,
     { "nodes", OPTION_NODES, "N", "number of nodes [the size of the topology]" },
     { "links", OPTION_LINKS, "RATE[,LATENCY],...",
       "bandwidth and latency of each node's uplink; each further rate adds a link to compare [" LINK_DEFAULT "]" },
-    SWARM_KEY("method", "METHOD", "method to try; may be repeated [the methods that suit the problem]"),
-    SWARM_KEY("compressor", "COMPRESSOR",
-              "compressor to try; may be repeated [the compressors that suit each method]"),
-    SWARM_KEY("topology", "TOPOLOGY", "communication graph [chosen for each method]"),
+    SWARM_SETTING("method", "METHOD", "method to try; may be repeated [the methods that suit the problem]"),
+    SWARM_SETTING("compressor", "COMPRESSOR",
+                  "compressor to try; may be repeated [the compressors that suit each method]"),
+    SWARM_SETTING("topology", "TOPOLOGY", "communication graph [chosen for each method]"),
     { "goal", OPTION_GOAL, "MEASURE=X",
       "gap=X: reach this suboptimality, optimality measure of a variational inequality, or consensus distance; "
       "loss=X: this objective value; accuracy=X: this accuracy (0 to 1), on the validation data if there is any" },
-    SWARM_KEY("tolerance", NULL,
-              "goal: the nodes stop by themselves at this tolerance [as in run; without convergence checks, the goal "
-              "is the gap that run reaches]"),
-    SWARM_KEY("rounds", "N", "maximum number of rounds of a trial [50000; for the default gap, as in run]"),
+    SWARM_SETTING(
+        "tolerance", NULL,
+        "goal: the nodes stop by themselves at this tolerance [as in run; without convergence checks, the goal "
+        "is the gap that run reaches]"),
+    SWARM_SETTING("rounds", "N", "maximum number of rounds of a trial [50000; for the default gap, as in run]"),
     OPTION_GROUP(GROUP_METHOD),
     { "minimise", OPTION_MINIMISE, "seconds|bits", "the cost to minimise [seconds]" },
     { "seconds", OPTION_SECONDS, "TIME", "CPU time for all trials on one network [45s]" },
@@ -71,24 +72,24 @@ typedef struct {
 
 static command self;
 
-/* key: "method" or "compressor". */
+/* setting: "method" or "compressor". */
 static void
-add_spec(tune_request *request, const char *key, const char *spec)
+add_spec(tune_request *request, const char *setting, const char *spec)
 {
-    named_specs *list = strcmp(key, "method") == 0 ? &request->methods : &request->compressors;
+    named_specs *list = strcmp(setting, "method") == 0 ? &request->methods : &request->compressors;
     p2p_swarm *check;
     p2p_status st;
 
     if (strcmp(spec, "auto") == 0)
         return;
     if (list->count == NAMED_MAX)
-        exit(command_usage_error(&self, "--%s %s: expected at most %d %ss", key, spec, NAMED_MAX, key));
+        exit(command_usage_error(&self, "--%s %s: expected at most %d %ss", setting, spec, NAMED_MAX, setting));
     st = p2p_swarm_new(&check);
     if (st == P2P_OK)
-        st = p2p_swarm_set(check, key, spec);
+        st = p2p_swarm_set(check, setting, spec);
     p2p_swarm_destroy(&check);
     if (st != P2P_OK)
-        exit(command_usage_error(&self, "--%s %s: %s", key, spec, p2p_last_error()));
+        exit(command_usage_error(&self, "--%s %s: %s", setting, spec, p2p_last_error()));
     list->spec[list->count++] = spec;
 }
 
@@ -125,18 +126,18 @@ take_goal(tune_request *request, const char *argument)
 }
 
 static void
-take_key(tune_request *request, int opt, const char *argument)
+take_setting(tune_request *request, int opt, const char *argument)
 {
-    const char *key = swarm_arguments_key(opt);
+    const char *setting = swarm_arguments_setting(opt);
 
-    if (strcmp(key, "step") == 0)
+    if (strcmp(setting, "step") == 0)
         exit(command_usage_error(
             &self, "--step %s: tune searches for the step size: give a starting value as in --method cold:step=%s",
             argument, argument));
-    if (strcmp(key, "tolerance") == 0)
-        set_goal(request, GOAL_TOLERANCE, command_number(&self, key, argument, 1e-300, 1e300));
-    if (strcmp(key, "method") == 0 || strcmp(key, "compressor") == 0)
-        add_spec(request, key, argument);
+    if (strcmp(setting, "tolerance") == 0)
+        set_goal(request, GOAL_TOLERANCE, command_number(&self, setting, argument, 1e-300, 1e300));
+    if (strcmp(setting, "method") == 0 || strcmp(setting, "compressor") == 0)
+        add_spec(request, setting, argument);
     else
         swarm_arguments_take(&self, request->swarm, opt, argument);
 }
@@ -157,7 +158,7 @@ take_search_option(tune_request *request, int opt)
     else if (opt == OPTION_MINIMISE)
         request->by_bits = command_choice(&self, opt, optarg) == 1;
     else
-        take_key(request, opt, optarg);
+        take_setting(request, opt, optarg);
 }
 
 static void

@@ -16,46 +16,46 @@ static const char *const ends[] = { "rounds",  "reached", "costlier", "diverged"
 /* ---- JSON */
 
 static json_t *
-changed_keys(const p2p_swarm *swarm, const p2p_swarm *usual)
+changed_settings(const p2p_swarm *swarm, const p2p_swarm *usual)
 {
-    json_t *keys = json_pack("{s:s, s:s, s:s}", "topology", p2p_swarm_get(swarm, "topology"), "method",
-                             p2p_swarm_get(swarm, "method"), "compressor", p2p_swarm_get(swarm, "compressor"));
+    json_t *settings = json_pack("{s:s, s:s, s:s}", "topology", p2p_swarm_get(swarm, "topology"), "method",
+                                 p2p_swarm_get(swarm, "method"), "compressor", p2p_swarm_get(swarm, "compressor"));
 
     for (const p2p_option *o = p2p_swarm_options(); o->key != NULL; o++)
         if (strcmp(p2p_swarm_get(swarm, o->key), p2p_swarm_get(usual, o->key)) != 0)
-            json_object_set_new(keys, o->key, json_text(p2p_swarm_get(swarm, o->key)));
-    return keys;
+            json_object_set_new(settings, o->key, json_text(p2p_swarm_get(swarm, o->key)));
+    return settings;
 }
 
 /* The default follows the maximum rounds. A tolerance may end the run before the first report, and leave no curve. */
 static void
-choose_reports(json_t *keys, const tuner *search)
+choose_reports(json_t *settings, const tuner *search)
 {
     if (search->goal.kind == GOAL_TOLERANCE)
-        json_object_set_new(keys, "report-every", json_sprintf("%u", search->best->rounds / 100 + 1));
+        json_object_set_new(settings, "report-every", json_sprintf("%u", search->best->rounds / 100 + 1));
     else
-        json_object_del(keys, "report-every");
+        json_object_del(settings, "report-every");
 }
 
 /* Returns the settings of the best trial. Nodes can detect only a tolerance, so other goals set the rounds. */
 static json_t *
-best_keys(const tuner *search)
+best_settings(const tuner *search)
 {
     p2p_swarm *swarm = NULL, *usual = NULL;
-    json_t *keys = NULL;
+    json_t *settings = NULL;
 
     if (tune_choice_swarm(&search->best->choice, search->request->swarm, &swarm) == P2P_OK &&
         p2p_swarm_new(&usual) == P2P_OK)
-        keys = changed_keys(swarm, usual);
+        settings = changed_settings(swarm, usual);
     if (!swarm_arguments_given("report-every"))
-        choose_reports(keys, search);
+        choose_reports(settings, search);
     if (search->request->own_shard.s[0] != '\0')
-        json_object_set_new(keys, "shard", json_text(search->request->own_shard.s));
+        json_object_set_new(settings, "shard", json_text(search->request->own_shard.s));
     if (search->goal.kind != GOAL_TOLERANCE)
-        json_object_set_new(keys, "rounds", json_sprintf("%u", search->best->rounds));
+        json_object_set_new(settings, "rounds", json_sprintf("%u", search->best->rounds));
     p2p_swarm_destroy(&swarm);
     p2p_swarm_destroy(&usual);
-    return keys;
+    return settings;
 }
 
 static json_t *
@@ -82,7 +82,7 @@ tune_report_json(const tuner *search)
                      "transport", request->transport, "nodes", (json_int_t)request->nodes, "dimension",
                      (json_int_t)p2p_objective_dim(search->goal.objective), "complete", search->complete, "best",
                      search->best != NULL ? trial_json(search->best) : json_null(), "swarm",
-                     search->best != NULL ? best_keys(search) : json_null(), "trials", trials);
+                     search->best != NULL ? best_settings(search) : json_null(), "trials", trials);
 }
 
 /* ---- the table */
@@ -159,11 +159,11 @@ tune_report_table(const tuner *search)
 /* ---- the best trial */
 
 static void
-print_option(const char *key, const char *value)
+print_option(const char *setting, const char *value)
 {
     const char *quote = value[strspn(value, "abcdefghijklmnopqrstuvwxyz0123456789.,:=+-_/%@")] != '\0' ? "'" : "";
 
-    printf(" --%s %s", key, quote);
+    printf(" --%s %s", setting, quote);
     for (; *value != '\0'; value++)
         if (*value == '\'')
             fputs("'\\''", stdout);
@@ -175,20 +175,20 @@ print_option(const char *key, const char *value)
 static void
 print_command(const tuner *search)
 {
-    json_t *keys = best_keys(search), *value;
+    json_t *settings = best_settings(search), *value;
     const bool sites = search->request->own_shard.s[0] != '\0';
-    const char *key;
+    const char *setting;
 
     printf("  p2popt %s --nodes %zu", sites ? "init --output swarm" : "run", search->request->nodes);
     plugin_print_options(stdout);
-    json_object_foreach(keys, key, value)
+    json_object_foreach(settings, setting, value)
     {
-        print_option(key, json_string_value(value));
+        print_option(setting, json_string_value(value));
     }
     if (search->request->byzantine != NULL && !sites)
         print_option("attack", search->request->byzantine);
     putchar('\n');
-    json_decref(keys);
+    json_decref(settings);
 }
 
 void

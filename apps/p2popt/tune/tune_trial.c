@@ -115,7 +115,7 @@ on_report(void *user, const p2p_report *report, const p2p_report_details *detail
 }
 
 static void
-on_log(void *user, int level, size_t rank, const char *line)
+on_log(void *user, p2p_log_level level, size_t rank, const char *line)
 {
     watch *self = user;
 

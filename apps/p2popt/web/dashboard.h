@@ -38,7 +38,7 @@ void dashboard_point(dashboard *self, json_t *point);
 /** Add the means of the health records as a point. */
 void dashboard_point_of_means(dashboard *self);
 /** level: as in p2p_log_fn. */
-void dashboard_log(dashboard *self, int level, size_t rank, const char *line);
+void dashboard_log(dashboard *self, p2p_log_level level, size_t rank, const char *line);
 /** The last change. end: a static text, as in --json. */
 void dashboard_end(dashboard *self, const char *end);
 

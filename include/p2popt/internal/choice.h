@@ -41,7 +41,7 @@ P2P_API p2p_status p2p_swarm_choose(p2p_swarm *swarm, p2p_choice *choice);
  * Return 1 if the setting was assigned explicitly, by p2p_swarm_set or in a file, even if to its default value.
  * Return 0 if it was not, or if there is no such setting.
  */
-P2P_API int p2p_swarm_is_given(const p2p_swarm *swarm, const char *key);
+P2P_API int p2p_swarm_is_given(const p2p_swarm *swarm, const char *setting);
 
 /**
  * Callback that receives the specs of one candidate. The strings are valid only during the call.

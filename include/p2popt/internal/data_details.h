@@ -6,6 +6,7 @@
 #define P2POPT_DATA_DETAILS_H
 
 #include <p2popt/data.h>
+#include <p2popt/option.h>
 
 #ifdef __cplusplus
 extern "C" {

@@ -183,7 +183,7 @@ P2P_API p2p_status p2p_node_check_successor(p2p_node *self, const p2p_node_confi
                                             const p2p_node_details *details, p2p_data **rows);
 
 /** Appended to the notice about a slow site or link if a straggler timeout would help. */
-#define P2P_PATIENCE_ADVICE "with straggler-timeout=auto, the rounds continue without late neighbours"
+#define P2P_STRAGGLER_ADVICE "with straggler-timeout=auto, the rounds continue without late neighbours"
 
 /**
  * Return 1 if the aggregator has almost excluded a site: its share is below a tenth of its weight, and more than half

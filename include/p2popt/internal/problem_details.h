@@ -6,6 +6,7 @@
 #define P2POPT_PROBLEM_DETAILS_H
 
 #include <p2popt/loop.h>
+#include <p2popt/option.h>
 #include <p2popt/unstable/oracle.h>
 
 #ifdef __cplusplus

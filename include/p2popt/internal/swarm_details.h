@@ -18,7 +18,7 @@ extern "C" {
  * Return the parsed value of a setting, owned by self, or NULL if the setting is unknown or not a spec. Use
  * p2p_swarm_get for the original text.
  */
-P2P_API const p2p_spec *p2p_swarm_spec(const p2p_swarm *self, const char *key);
+P2P_API const p2p_spec *p2p_swarm_spec(const p2p_swarm *self, const char *setting);
 
 /** Return whether a method with these p2p_spec.traits is exact, given whether its messages are compressed. */
 static inline int
@@ -61,28 +61,28 @@ P2P_API const p2p_option *p2p_swarm_options(void);
 
 /** The groups of settings, in the order in which --help shows them. */
 typedef enum {
-    P2P_KEYS_COMMON,
-    P2P_KEYS_DATA,
-    P2P_KEYS_METHOD,
-    P2P_KEYS_MESSAGES,
-    P2P_KEYS_NETWORK,
-    P2P_KEYS_FAILURES,
-    P2P_KEYS_BYZANTINE,
-    P2P_KEYS_OUTPUT,
-    P2P_KEYS_UNLISTED /* offered only by commands that list the setting explicitly */
-} p2p_key_group;
+    P2P_SETTINGS_COMMON,
+    P2P_SETTINGS_DATA,
+    P2P_SETTINGS_METHOD,
+    P2P_SETTINGS_MESSAGES,
+    P2P_SETTINGS_NETWORK,
+    P2P_SETTINGS_FAILURES,
+    P2P_SETTINGS_BYZANTINE,
+    P2P_SETTINGS_OUTPUT,
+    P2P_SETTINGS_UNLISTED /* offered only by commands that list the setting explicitly */
+} p2p_setting_group;
 
 /** How a setting is presented as a command-line option. */
 typedef struct {
-    p2p_key_group group;
+    p2p_setting_group group;
     const char *argument; /* placeholder for the value, or NULL to derive it from the type */
-} p2p_key_usage;
+} p2p_setting_usage;
 
-/** Return the presentation of p2p_swarm_options()[index]. An index out of range gives P2P_KEYS_UNLISTED. */
-P2P_API p2p_key_usage p2p_swarm_key_usage(size_t index);
+/** Return the presentation of p2p_swarm_options()[index]. An index out of range gives P2P_SETTINGS_UNLISTED. */
+P2P_API p2p_setting_usage p2p_swarm_setting_usage(size_t index);
 
 /** Returns the former name of a renamed setting, which the library now refuses, or NULL if the setting has none. */
-P2P_API const char *p2p_swarm_former_name(const char *key);
+P2P_API const char *p2p_swarm_former_name(const char *setting);
 
 /**
  * Return the number f of Byzantine nodes that the aggregator tolerates; 0 for the mean, or if memory runs out. For an

@@ -25,7 +25,7 @@ p2pi_edge_decay_round(p2pi_group *group)
         p2pi_group_member *other = &group->member[j];
         const double before = p2pi_trust(group, j);
 
-        if (other->alive && !other->late)
+        if (other->alive && !other->is_straggler)
             other->silent = other->silent > FORGIVEN_ROUNDS ? other->silent - FORGIVEN_ROUNDS : 0;
         else if (other->silent < SILENT_MAX)
             other->silent++;

@@ -19,7 +19,7 @@ p2pi_resync_drop(p2pi_comm *comm, size_t neighbour)
     if (comm->group.member[neighbour].alive)
         p2pi_hold_begin(comm, neighbour);
     comm->group.member[neighbour].alive = comm->group.member[neighbour].heard = 0;
-    comm->group.member[neighbour].next = comm->group.member[neighbour].late = 0;
+    comm->group.member[neighbour].next = comm->group.member[neighbour].is_straggler = 0;
 }
 
 /*

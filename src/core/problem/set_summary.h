@@ -5,6 +5,7 @@
 #ifndef P2PI_SET_SUMMARY_H
 #define P2PI_SET_SUMMARY_H
 
+#include <p2popt/option.h>
 #include <p2popt/problem.h>
 
 /**

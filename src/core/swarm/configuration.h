@@ -9,17 +9,17 @@
 
 #include <stdbool.h>
 
-/* The types of keys.def. */
-typedef p2p_spec P2PI_KEY_SPEC;
-typedef p2p_text P2PI_KEY_TEXT;
-typedef int64_t P2PI_KEY_INT, P2PI_KEY_BOOL, P2PI_KEY_CHOICE, P2PI_KEY_SIZE;
-typedef double P2PI_KEY_REAL, P2PI_KEY_STEP, P2PI_KEY_TIME, P2PI_KEY_RATE;
+/* The types of settings.def. */
+typedef p2p_spec P2PI_SETTING_SPEC;
+typedef p2p_text P2PI_SETTING_TEXT;
+typedef int64_t P2PI_SETTING_INT, P2PI_SETTING_BOOL, P2PI_SETTING_CHOICE, P2PI_SETTING_SIZE;
+typedef double P2PI_SETTING_REAL, P2PI_SETTING_STEP, P2PI_SETTING_TIME, P2PI_SETTING_RATE;
 
-/** A member for each row of keys.def, and values that follow from them. */
+/** A member for each row of settings.def, and values that follow from them. */
 typedef struct {
-#define P2PI_KEY(name, member, type, ...) P2PI_KEY_##type member;
-#include "core/swarm/keys.def"
-#undef P2PI_KEY
+#define P2PI_SETTING(name, member, type, ...) P2PI_SETTING_##type member;
+#include "core/swarm/settings.def"
+#undef P2PI_SETTING
     double straggler_seconds;  /* INFINITY: never; NaN: auto */
     bool is_continuous;        /* continuous mode (rounds: unlimited) */
     bool compresses_by_itself; /* the options of the method already select this compressor */
@@ -28,7 +28,7 @@ typedef struct {
 /** The values of the `security` setting. */
 enum { P2PI_SECURITY_CURVE, P2PI_SECURITY_NONE, P2PI_SECURITY_INSECURE };
 
-enum { P2PI_KEYS_MAX = 40 };
+enum { P2PI_SETTINGS_MAX = 40 };
 
 typedef struct {
     char *endpoint;      /* or NULL */
@@ -40,16 +40,17 @@ typedef struct {
 
 /** The index of each setting in the arrays of a swarm. */
 enum {
-#define P2PI_KEY(name, member, ...) P2PI_KEY_##member,
-#include "core/swarm/keys.def"
-#undef P2PI_KEY
+#define P2PI_SETTING(name, member, ...) P2PI_SETTING_##member,
+#include "core/swarm/settings.def"
+#undef P2PI_SETTING
 };
 
 struct p2p_swarm {
     p2pi_configuration values;
-    char text[P2PI_KEYS_MAX][P2P_TEXT_MAX]; /* each setting as p2p_swarm_get returns it; specs are kept verbatim */
-    unsigned line[P2PI_KEYS_MAX];           /* line of each setting in the file; 0: none */
-    unsigned char given[P2PI_KEYS_MAX];     /* 0: the setting has its default, which may depend on others */
+    char text[P2PI_SETTINGS_MAX]
+             [P2P_TEXT_MAX];                /* each setting as p2p_swarm_get returns it; specs are kept verbatim */
+    unsigned line[P2PI_SETTINGS_MAX];       /* line of each setting in the file; 0: none */
+    unsigned char given[P2PI_SETTINGS_MAX]; /* 0: the setting has its default, which may depend on others */
     char *path;                             /* of the file; NULL: none */
     char *columns;                          /* the text of the `columns` setting; NULL: none */
     p2pi_member *members;
@@ -61,16 +62,16 @@ struct p2p_swarm {
 };
 
 /** Return P2P_EPARSE for an unknown setting. The message suggests a similar setting, or a name from `further`. */
-p2p_status p2pi_swarm_unknown(const char *key, const char *further);
+p2p_status p2pi_swarm_unknown(const char *setting, const char *further);
 
 /** Read a configuration from text. path appears in errors. */
 p2p_status p2pi_swarm_parse(p2p_swarm **out, const char *path, const uint8_t *text, size_t len);
 
 /** Returns the row of p2p_swarm_options() that has this name or former name, or NULL. */
-const p2p_option *p2pi_swarm_find(const char *key);
+const p2p_option *p2pi_swarm_find(const char *setting);
 
 /** Returns true if the setting was given explicitly, and false if it has its default. */
-bool p2pi_swarm_is_given(const p2p_swarm *self, const char *key);
+bool p2pi_swarm_is_given(const p2p_swarm *self, const char *setting);
 
 /** Build the layout, unless it exists. */
 p2p_status p2pi_swarm_layout(p2p_swarm *self);
@@ -79,7 +80,7 @@ p2p_status p2pi_swarm_layout(p2p_swarm *self);
 p2p_status p2pi_swarm_tolerance(const p2p_swarm *self, size_t *f);
 
 /** Put "FILE:LINE: " before the last error if the setting was read from a file. */
-p2p_status p2pi_swarm_blame(const p2p_swarm *self, const char *key, p2p_status status);
+p2p_status p2pi_swarm_blame(const p2p_swarm *self, const char *setting, p2p_status status);
 
 /**
  * Returns P2P_EINVAL unless a key pair is given exactly when security is curve, so that a configuration cannot

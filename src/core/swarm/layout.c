@@ -174,7 +174,7 @@ grow_tree(p2pi_layout *self)
 }
 
 p2p_status
-p2pi_layout_new(p2pi_layout **out, const p2p_swarm *swarm, const char **key)
+p2pi_layout_new(p2pi_layout **out, const p2p_swarm *swarm, const char **setting)
 {
     const p2pi_configuration *v = &swarm->values;
     p2pi_layout *self;
@@ -187,7 +187,7 @@ p2pi_layout_new(p2pi_layout **out, const p2p_swarm *swarm, const char **key)
         return p2pi_fail_memory("swarm", sizeof *self);
     st = p2pi_site_graph(&self->topology, swarm, v->topology.s, p2p_swarm_size(swarm));
     if (st != P2P_OK)
-        *key = "topology";
+        *setting = "topology";
     if (st == P2P_OK)
         st = p2p_topology_measure(self->topology, &self->figures);
     if (st == P2P_OK)

@@ -18,8 +18,8 @@ typedef struct {
     char draws[17];   /* p2pi_draws_text of this machine */
 } p2pi_layout;
 
-/** If a setting caused the error, *key is set to its name. */
-p2p_status p2pi_layout_new(p2pi_layout **out, const p2p_swarm *swarm, const char **key);
+/** If a setting caused the error, *setting is set to its name. */
+p2p_status p2pi_layout_new(p2pi_layout **out, const p2p_swarm *swarm, const char **setting);
 void p2pi_layout_destroy(p2pi_layout **self);
 
 /**

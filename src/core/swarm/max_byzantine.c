@@ -219,13 +219,14 @@ check_aggregator(const p2pi_configuration *v, size_t neighbours)
 }
 
 p2p_status
-p2pi_max_byzantine_check(const p2pi_configuration *v, const p2p_topology *graph, bool names_method, const char **key)
+p2pi_max_byzantine_check(const p2pi_configuration *v, const p2p_topology *graph, bool names_method,
+                         const char **setting)
 {
-    *key = "site-rows";
+    *setting = "site-rows";
     P2P_TRY(check_rows(v, p2p_topology_size(graph), NULL));
-    *key = "max-byzantine";
+    *setting = "max-byzantine";
     if (v->max_byzantine == 0 && v->allows_own_entries) {
-        *key = "allow-unprotected-variables";
+        *setting = "allow-unprotected-variables";
         return p2p_fail(P2P_EINVAL, "allow-unprotected-variables has no effect with `max-byzantine` 0: expected "
                                     "`max-byzantine` of at least 1");
     }

@@ -32,11 +32,11 @@ p2p_status p2pi_max_byzantine_refuse_vi(const p2pi_configuration *values, bool n
 p2p_status p2pi_max_byzantine_check_degree(const p2pi_configuration *values, const p2p_topology *graph);
 
 /**
- * Returns P2P_EINVAL if the graph, the aggregator or `site-rows` conflicts with max-byzantine, and sets *key to the
+ * Returns P2P_EINVAL if the graph, the aggregator or `site-rows` conflicts with max-byzantine, and sets *setting to the
  * offending setting. The degree is not checked if a method is named explicitly.
  */
 p2p_status p2pi_max_byzantine_check(const p2pi_configuration *values, const p2p_topology *graph, bool names_method,
-                                    const char **key);
+                                    const char **setting);
 
 /** P2P_ENOTSUP: max-byzantine is not 0, but cannot protect the method on this problem. */
 p2p_status p2pi_max_byzantine_protects(const p2pi_configuration *values, const p2p_topology *graph,

@@ -76,7 +76,7 @@ p2pi_requirements_of(const p2p_swarm *swarm, const p2p_topology *graph)
         requirements |= P2PI_ON_CHANNEL;
     if (v->layer.s[0] != '\0') /* each layer may have its own compressor */
         requirements |= P2PI_ON_NO_MOMENTUM;
-    if (swarm->given[P2PI_KEY_compressor])
+    if (swarm->given[P2PI_SETTING_compressor])
         requirements |= requirements_of_compressor(&v->compressor);
     return requirements;
 }

@@ -25,10 +25,10 @@ enum { HESSIAN_DIM_MAX = 1024, ASSUMED_DIM = 1000, ASSUMED_SAMPLES = 1000 };
 static const double assumed_line = 1.25e6, assumed_latency = 0.03;
 
 bool
-p2pi_situation_is_given(const p2pi_situation *self, const char *key)
+p2pi_situation_is_given(const p2pi_situation *self, const char *setting)
 {
     for (const char *const *given = self->choice.given; given != NULL && *given != NULL; given++)
-        if (strcmp(*given, key) == 0)
+        if (strcmp(*given, setting) == 0)
             return true;
     return false;
 }
@@ -125,7 +125,7 @@ assume_problem(p2pi_situation *self, const p2p_swarm *swarm, const char *path)
 
 /* Record the problem that the settings describe. A failure to open it is left for the nodes to report. */
 static p2p_status
-add_problem_of_keys(p2pi_situation *self, const p2p_swarm *swarm)
+add_problem_of_settings(p2pi_situation *self, const p2p_swarm *swarm)
 {
     const char *path = p2p_swarm_get(swarm, "data");
     const p2p_spec *spec = &swarm->values.problem;
@@ -174,9 +174,9 @@ suits_hessians(const p2p_spec *spec, double dim)
 }
 
 static bool
-differs(const p2p_swarm *swarm, const char *key, const char *usual)
+differs(const p2p_swarm *swarm, const char *setting, const char *usual)
 {
-    return strcmp(p2p_swarm_get(swarm, key), usual) != 0 && strcmp(p2p_swarm_get(swarm, key), "0") != 0;
+    return strcmp(p2p_swarm_get(swarm, setting), usual) != 0 && strcmp(p2p_swarm_get(swarm, setting), "0") != 0;
 }
 
 /* Returns true if the problem and the settings permit a method that communicates over a spanning tree. */
@@ -192,7 +192,7 @@ allows_tree(const p2pi_situation *self, const p2p_swarm *swarm)
 
 /* Add what the settings imply: flags, the rows per gradient and the bytes per entry. */
 static void
-add_keys(p2pi_situation *self, const p2p_swarm *swarm)
+add_settings(p2pi_situation *self, const p2p_swarm *swarm)
 {
     const double batch = (double)swarm->values.batch;
     const bool whole = !differs(swarm, "granularity", "model") && !differs(swarm, "layer-compressors", "") &&
@@ -300,10 +300,10 @@ p2pi_situation_find(p2pi_situation *out, const p2p_swarm *swarm, const p2p_choic
     if (out->choice.problem != NULL)
         add_problem(out, swarm, out->choice.problem, 1);
     else
-        P2P_TRY(add_problem_of_keys(out, swarm));
+        P2P_TRY(add_problem_of_settings(out, swarm));
     out->flags |= out->choice.one_vector ? P2PI_IF_PROFILE : 0;
     out->is_encrypted = swarm->values.security == P2PI_SECURITY_CURVE;
-    add_keys(out, swarm);
+    add_settings(out, swarm);
     add_links(out);
     P2P_TRY(add_graph(out, swarm));
     add_training(out);

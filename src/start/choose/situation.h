@@ -67,7 +67,7 @@ typedef struct {
 p2p_status p2pi_situation_find(p2pi_situation *out, const p2p_swarm *swarm, const p2p_choice *choice);
 
 /** Returns true if this setting must keep its value. */
-bool p2pi_situation_is_given(const p2pi_situation *self, const char *key);
+bool p2pi_situation_is_given(const p2pi_situation *self, const char *setting);
 bool p2pi_situation_topology_is_free(const p2pi_situation *self);
 /** Returns the size of the graph, which includes the empty seats. */
 size_t p2pi_situation_size(const p2pi_situation *self, const p2p_swarm *swarm);

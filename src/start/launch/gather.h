@@ -8,7 +8,7 @@
 #include <p2popt/swarm.h>
 
 /** Size of a note in bytes, including the NUL; enough for all settings of a configuration. */
-enum { P2PI_NOTE_SIZE = P2PI_KEYS_MAX * (P2P_TEXT_MAX + 32) };
+enum { P2PI_NOTE_SIZE = P2PI_SETTINGS_MAX * (P2P_TEXT_MAX + 32) };
 
 typedef struct {
     size_t rank, nodes;

@@ -75,12 +75,12 @@ make_peer_record(start *self)
 static p2p_status
 write_note(start *self)
 {
-    const p2p_option *keys = p2p_swarm_options();
+    const p2p_option *options = p2p_swarm_options();
 
     P2P_TRY(P2PI_CALLBACK(self->launch.prepare(self->launch.user, self->swarm, self->group.nodes)));
-    for (size_t i = 0; keys[i].key != NULL; i++)
+    for (size_t i = 0; options[i].key != NULL; i++)
         if (self->swarm->given[i])
-            p2pi_text_append(self->note, sizeof self->note, "%s=%s\n", keys[i].key, self->swarm->text[i]);
+            p2pi_text_append(self->note, sizeof self->note, "%s=%s\n", options[i].key, self->swarm->text[i]);
     return P2P_OK;
 }
 

@@ -67,7 +67,7 @@ p2pi_meeting_address_find(p2pi_meeting_address *self, const p2p_launcher *launch
 
 /* Forward only warnings and errors, since a meeting's notices are meant for interactive invitations. */
 static void
-forward_warning(void *user, int level, size_t rank, const char *line)
+forward_warning(void *user, p2p_log_level level, size_t rank, const char *line)
 {
     const p2pi_meeting_address *self = user;
 

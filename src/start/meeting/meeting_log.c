@@ -12,7 +12,7 @@
 enum { LONG_WAIT = 120 /* seconds */ };
 
 void
-p2pi_meeting_log(const p2p_invitation_config *meeting, int level, const char *format, ...)
+p2pi_meeting_log(const p2p_invitation_config *meeting, p2p_log_level level, const char *format, ...)
 {
     char line[1024] = "";
     va_list arguments;

@@ -6,7 +6,8 @@
 
 #include <stdbool.h>
 
-void p2pi_meeting_log(const p2p_invitation_config *meeting, int level, const char *format, ...) P2P_PRINTF(3, 4);
+void p2pi_meeting_log(const p2p_invitation_config *meeting, p2p_log_level level, const char *format, ...)
+    P2P_PRINTF(3, 4);
 /** Log the members and the swarm code. */
 void p2pi_meeting_log_swarm(const p2p_invitation_config *meeting, const p2p_swarm *swarm);
 /** Say once how to end a long wait for other ranks. `began` is a time of p2pi_clock. */

@@ -118,7 +118,7 @@ problem_of_many_layers(void *user, size_t rank, p2p_problem **out)
 }
 
 static void
-expect_no_warning(void *user, int level, size_t rank, const char *line)
+expect_no_warning(void *user, p2p_log_level level, size_t rank, const char *line)
 {
     (void)user;
     ck_assert_msg(level > 1, "node %zu: %s", rank, line);
@@ -297,7 +297,7 @@ END_TEST
 static int refused;
 
 static void
-note_refusal(void *user, int level, size_t rank, const char *line)
+note_refusal(void *user, p2p_log_level level, size_t rank, const char *line)
 {
     (void)user, (void)level, (void)rank;
     refused |= strstr(line, "updated in place") != NULL;

@@ -43,7 +43,7 @@ count_value(void *user, p2p_view x, const size_t *idx, size_t count, double *val
 }
 
 static void
-count_log(void *user, int level, size_t rank, const char *line)
+count_log(void *user, p2p_log_level level, size_t rank, const char *line)
 {
     (void)user, (void)level, (void)rank, (void)line;
     calls++;

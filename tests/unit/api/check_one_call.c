@@ -602,7 +602,7 @@ cancelling_bowl(void *user, size_t rank, const double *x, double *g)
 }
 
 static void
-cancel_the_wait(void *user, int level, size_t rank, const char *line)
+cancel_the_wait(void *user, p2p_log_level level, size_t rank, const char *line)
 {
     (void)user, (void)level;
     if (rank == 0 && strstr(line, "waiting for node 1") != NULL)

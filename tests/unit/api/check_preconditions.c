@@ -234,7 +234,7 @@ static p2p_node *waiting;
 static char notice[512];
 
 static void
-stop_at_explanation(void *user, int level, size_t rank, const char *line)
+stop_at_explanation(void *user, p2p_log_level level, size_t rank, const char *line)
 {
     (void)user, (void)level, (void)rank;
     if (strstr(line, "its endpoint") == NULL)

@@ -35,7 +35,7 @@ static size_t started;
 static char shown_code[32];
 
 static void
-keep_line(void *user, int level, size_t rank, const char *line)
+keep_line(void *user, p2p_log_level level, size_t rank, const char *line)
 {
     site *self = user;
 

@@ -134,7 +134,7 @@ note_end(void *user, const p2p_report *report)
 }
 
 static void
-note_line(void *user, int level, size_t rank, const char *line)
+note_line(void *user, p2p_log_level level, size_t rank, const char *line)
 {
     (void)user, (void)rank;
     if (strstr(line, "not enough memory for a dense Hessian") != NULL)

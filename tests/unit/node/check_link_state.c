@@ -17,7 +17,7 @@ static p2pi_link_state *states[NODES];
 static char lost_by[NODES][64];
 
 static void
-on_log(void *user, int level, size_t rank, const char *line)
+on_log(void *user, p2p_log_level level, size_t rank, const char *line)
 {
     const char *lost = strstr(line, "failed: ");
 

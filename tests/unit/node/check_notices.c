@@ -379,7 +379,7 @@ START_TEST(many_notices_are_repeated_within_the_rate_limit)
     run_to_round(0, 2);
     queue = p2pi_notice_queue_new(&machine(0)->node, machine(0)->outbox, is_for_all, NULL);
     for (int k = 0; k < NOTICES; k++)
-        p2pi_notice_queue_add(queue, (p2pi_notice){ .topic = P2PI_TOPIC_LATE });
+        p2pi_notice_queue_add(queue, (p2pi_notice){ .topic = P2PI_TOPIC_STRAGGLER });
     p2pi_notice_queue_send(queue);
     run_until(now() + 1);
     p2pi_notice_queue_send(queue);

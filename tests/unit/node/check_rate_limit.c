@@ -270,7 +270,7 @@ send_unconfirmed(uint32_t rank, size_t i, uint32_t number)
 {
     static const p2pi_notice notices[] = { { .topic = P2PI_TOPIC_STOP },
                                            { .topic = P2PI_TOPIC_WITHDRAWAL, .cause = P2PI_CAUSE_OTHER },
-                                           { .topic = P2PI_TOPIC_LATE } };
+                                           { .topic = P2PI_TOPIC_STRAGGLER } };
     static const uint8_t absence[] = { 0, 1, 0, 2 * P2P_SITE_ABSENT, 0, 0 }; /* of node 0; see presence.c */
     const p2pi_skip skip = { .at = machine(rank)->node.round + 2, .to = ROUNDS - 1 };
     p2pi_outbox *outbox = machine(rank)->outbox;

@@ -538,7 +538,7 @@ START_TEST(the_votes_of_others_end_the_wait_for_an_input)
 END_TEST
 
 static void
-keep_line(void *user, int level, size_t rank, const char *line)
+keep_line(void *user, p2p_log_level level, size_t rank, const char *line)
 {
     p2p_text *kept = user;
 

@@ -422,7 +422,7 @@ START_TEST(a_request_waits_for_rounds_with_vectors)
 END_TEST
 
 static void
-stop_at_begin(void *user, int level, size_t rank, const char *line)
+stop_at_begin(void *user, p2p_log_level level, size_t rank, const char *line)
 {
     stopping *s = user;
 

@@ -69,7 +69,7 @@ START_TEST(another_spelling_gives_the_same_run)
 }
 END_TEST
 
-/* The row in keys.def says whether all nodes must share a setting. Only then does it change the fingerprint. */
+/* The row in settings.def says whether all nodes must share a setting. Only then does it change the fingerprint. */
 START_TEST(the_row_of_a_key_decides_whether_the_handshake_compares_it)
 {
     static const struct {

@@ -406,7 +406,7 @@ START_TEST(a_neighbour_that_has_finished_does_not_time_out)
     describe(6, KEYS("straggler-timeout=auto", "rounds=100", "round-timeout=1", "max-round-timeout=1"));
     start(quadratic_of);
     net.delay[3][2] = 0.1;
-    while (machine(2)->node.round < 20 || !p2pi_inbox_is_late(machine(2)->inbox, 1))
+    while (machine(2)->node.round < 20 || !p2pi_inbox_is_straggler(machine(2)->inbox, 1))
         ck_assert(p2pi_sim_run_step(run));
     slow_down_node(run, 2, 1000);
     run_until(INFINITY);

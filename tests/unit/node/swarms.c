@@ -155,7 +155,7 @@ on_report(void *user, const p2p_report *report)
 }
 
 static void
-on_log(void *user, int level, size_t rank, const char *line)
+on_log(void *user, p2p_log_level level, size_t rank, const char *line)
 {
     outcome *o = user;
     size_t used = strlen(o->log);

@@ -21,7 +21,7 @@ on_report(void *user, const p2p_report *r, const p2p_report_details *details)
 }
 
 static void
-on_log(void *user, int level, const char *line)
+on_log(void *user, p2p_log_level level, const char *line)
 {
     size_t used = strlen(heard);
 

@@ -160,12 +160,12 @@ leave_out(void *user, p2p_text *path)
  *   - FIXED: it must match and is part of run_id.
  *   - CUSTOM: dedicated code in this file adds it.
  */
-typedef enum { KEY_FREE, KEY_EQUAL, KEY_FIXED, KEY_CUSTOM } key_comparison;
+typedef enum { SETTING_FREE, SETTING_EQUAL, SETTING_FIXED, SETTING_CUSTOM } setting_comparison;
 
-static const key_comparison comparisons[] = {
-#define P2PI_KEY(name, member, type, value, min, max, handshake, ...) KEY_##handshake,
-#include "core/swarm/keys.def"
-#undef P2PI_KEY
+static const setting_comparison comparisons[] = {
+#define P2PI_SETTING(name, member, type, value, min, max, handshake, ...) SETTING_##handshake,
+#include "core/swarm/settings.def"
+#undef P2PI_SETTING
 };
 
 /*
@@ -173,18 +173,18 @@ static const key_comparison comparisons[] = {
  * change the hello of swarms that do not use it.
  */
 static p2p_status
-add_plain_keys(p2pi_hello *hello, const p2pi_node_state *node, key_comparison comparison)
+add_plain_settings(p2pi_hello *hello, const p2pi_node_state *node, setting_comparison comparison)
 {
-    const p2p_option *keys = p2p_swarm_options();
+    const p2p_option *settings = p2p_swarm_options();
 
-    for (const p2p_option *key = keys; key->key != NULL; key++) {
-        const char *value = p2p_swarm_get(node->swarm, key->key);
+    for (const p2p_option *setting = settings; setting->key != NULL; setting++) {
+        const char *value = p2p_swarm_get(node->swarm, setting->key);
 
-        if (comparisons[key - keys] != comparison || p2pi_option_is_usual(key, node->values))
+        if (comparisons[setting - settings] != comparison || p2pi_option_is_usual(setting, node->values))
             continue;
-        if (key->type == P2P_OPT_BOOL)
+        if (setting->type == P2P_OPT_BOOL)
             value = strcmp(value, "1") == 0 ? "yes" : "no";
-        P2P_TRY(p2pi_hello_add(hello, key->key, "%s%s", value, key->type == P2P_OPT_TIME ? " s" : ""));
+        P2P_TRY(p2pi_hello_add(hello, setting->key, "%s%s", value, setting->type == P2P_OPT_TIME ? " s" : ""));
     }
     return P2P_OK;
 }
@@ -227,7 +227,7 @@ add_fixed(p2pi_hello *hello, const p2pi_node_state *node, p2p_problem *problem)
         P2P_TRY(p2pi_hello_add(hello, "straggler-timeout", "yes"));
     if (v->channel.traits & P2P_SPEC_NOISY)
         P2P_TRY(p2pi_hello_add(hello, "channel", "%s", v->channel.s));
-    return add_plain_keys(hello, node, KEY_FIXED);
+    return add_plain_settings(hello, node, SETTING_FIXED);
 }
 
 /*
@@ -289,7 +289,7 @@ add_changeable(p2pi_hello *hello, const p2pi_node_state *node, const p2pi_data_m
     if (data->digest != 0)
         P2P_TRY(p2pi_hello_add(hello, "data", "digest %016llx", (unsigned long long)data->digest));
     P2P_TRY(p2pi_hello_add(hello, "rounds", "%s", p2p_swarm_get(node->swarm, "rounds")));
-    P2P_TRY(add_plain_keys(hello, node, KEY_EQUAL));
+    P2P_TRY(add_plain_settings(hello, node, SETTING_EQUAL));
     return p2pi_hello_add(hello, "tolerance", "%s", isnan(v->tolerance) ? "auto" : tolerance);
 }
 

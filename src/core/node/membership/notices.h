@@ -36,9 +36,9 @@ p2pi_notices *p2pi_notices_new(const p2pi_node_state *node, p2pi_outbox *outbox,
 /** Announce that this node was asked to stop, unless a stop notice is already queued. */
 void p2pi_notices_stop(p2pi_notices *self);
 /** Announce that this node, as a straggler, has skipped more than half of the run's rounds. */
-void p2pi_notices_late(p2pi_notices *self);
+void p2pi_notices_straggler(p2pi_notices *self);
 /** Returns true if there is a "late" notice for this rank. */
-bool p2pi_notices_is_late(const p2pi_notices *self, uint32_t rank);
+bool p2pi_notices_is_straggler(const p2pi_notices *self, uint32_t rank);
 /** Announce that this node withdraws, and suppress all other notices. Repeated calls keep the first cause. */
 void p2pi_notices_withdraw(p2pi_notices *self, p2pi_excuse excuse);
 /** Returns true once the neighbours have acknowledged this node's withdrawal, or the wait has timed out. */

@@ -55,7 +55,7 @@ p2pi_straggler_listen(p2pi_straggler *self, const p2pi_inbox *inbox)
     self->computes_since = self->began;
     self->listens = self->node->skips_stragglers;
     for (size_t i = 0; i < self->node->near.degree; i++)
-        if (!p2pi_inbox_is_late(inbox, i))
+        if (!p2pi_inbox_is_straggler(inbox, i))
             self->of[i].opened_at = fmin(self->began, self->node->now);
 }
 

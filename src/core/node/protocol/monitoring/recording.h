@@ -23,7 +23,7 @@ void p2pi_recording_check(p2pi_machine *self);
 /** Returns true if the newest checkpoint records that the application's gradients are stochastic. */
 bool p2pi_recording_has_noise(const p2pi_machine *self);
 /** Log the new warning of the method, if it has one. */
-void p2pi_recording_warning(p2pi_machine *self, int level);
+void p2pi_recording_warning(p2pi_machine *self, p2p_log_level level);
 /** Read a clock that excludes gradient evaluations. Returns 0 if the node keeps no health record. */
 double p2pi_recording_stopwatch(const p2pi_machine *self);
 /** Add the time since the stopwatch reading `begun` to the decoding time. */

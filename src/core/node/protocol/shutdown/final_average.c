@@ -100,7 +100,7 @@ static bool
 must_end(const p2pi_machine *self)
 {
     for (size_t i = 0; i < self->node.near.degree; i++)
-        if (p2pi_inbox_is_late(self->inbox, i))
+        if (p2pi_inbox_is_straggler(self->inbox, i))
             return true;
     return self->final_average.hops > CROSSINGS_MAX * ((size_t)self->node.graph.diameter + 1);
 }

@@ -37,6 +37,6 @@ bool p2pi_estimation_gradient(p2pi_machine *self, size_t layer);
 /** Replace the missing constants by their estimates. Returns the value of this node for P2PI_AGREED_UNKNOWN. */
 double p2pi_estimation_fill(const p2pi_machine *self, double *smoothness, double *convexity);
 /** Log a notice if the agreed constants of phase 0 include an estimate. */
-void p2pi_estimation_log(const p2pi_machine *self, const double *agreed, int level);
+void p2pi_estimation_log(const p2pi_machine *self, const double *agreed, p2p_log_level level);
 
 #endif

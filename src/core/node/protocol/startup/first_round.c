@@ -18,7 +18,7 @@
 #include <math.h>
 
 static void
-log_granularity(const p2pi_machine *self, int level)
+log_granularity(const p2pi_machine *self, p2p_log_level level)
 {
     const char *why = p2pi_granularity_idle(self->node.values, self->provider->problem);
 
@@ -31,7 +31,7 @@ log_granularity(const p2pi_machine *self, int level)
  * Unused weights are not an error, because the spectrum of the mixing matrix still determines automatic parameters.
  */
 static void
-log_mixing(const p2pi_machine *self, int level)
+log_mixing(const p2pi_machine *self, p2p_log_level level)
 {
     const p2pi_configuration *v = self->node.values;
 
@@ -108,7 +108,7 @@ void
 p2pi_first_round_begin(p2pi_machine *self, bool joining)
 {
     p2pi_node_state *node = &self->node;
-    const int level = p2pi_tree_is_root(node) ? P2P_LOG_WARNING : P2P_LOG_NOTICE;
+    const p2p_log_level level = p2pi_tree_is_root(node) ? P2P_LOG_WARNING : P2P_LOG_NOTICE;
 
     P2PI_ASSERT(p2pi_members_live(self->members) == 0);
     p2pi_node_enter(node, P2PI_RUNNING);
