@@ -142,7 +142,7 @@ def test_a_dead_sensor_leaves_the_average(rounds):
                     return float(x[0])
                 g[:] = x - (60 if rank == 3 else 20)
 
-    with p2popt.simulate(4, rounds=rounds, compute="1s") as sim:
+    with p2popt.simulate(4, rounds=rounds, tolerance="auto" if rounds == "unlimited" else 0, compute="1s") as sim:
         assert sim.run(sensor)[0] == pytest.approx(20, abs=1e-3)
 
 

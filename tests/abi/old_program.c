@@ -41,11 +41,12 @@ solve_with(const char *settings)
     p2p_verdict *verdict = NEW(p2p_verdict);
     double x = 0;
 
+    problem->diagnostics = NEW(p2p_diagnostics);
     problem->dim = 1;
     problem->gradient = gradient;
     problem->settings = settings;
     CHECK(p2p_solve_in_process(problem, NODES, &x, verdict));
-    printf("%s: %.4f, %u sites, %s\n", settings, x, verdict->sites, p2p_verdict_text(verdict).s);
+    printf("%s: %.4f, %zu sites, %s\n", settings, x, verdict->nodes, verdict->message);
 }
 
 static void
@@ -55,12 +56,6 @@ on_report(void *user, const p2p_report *report)
     if (report->end != P2P_END_NONE)
         printf("report: %zu entries, %zu missing, %s\n", report->x.dim, report->missing_count,
                p2p_outcome_name(report->verdict->outcome));
-    /* The copy has the `size` of the library, which exceeds that of the recorded struct. */
-    p2p_verdict *copy = NEW(p2p_verdict);
-
-    *copy = *report->verdict;
-    if (p2p_verdict_text(copy).s[0] == '\0')
-        errx(1, "a copy of the verdict has no text");
 }
 
 static void
@@ -81,8 +76,9 @@ drive_node(void)
     CHECK(p2p_node_new(&node, config));
     CHECK(p2p_node_step(node, event));
     CHECK(p2p_node_run(node));
-    CHECK(p2p_node_health(node, health, NULL, NULL, 0));
+    CHECK(p2p_node_health(node, health, NEW(p2p_statistics), NULL, 0));
     CHECK(p2p_node_verdict(node, verdict));
+    CHECK(p2p_node_diagnostics(node, NEW(p2p_diagnostics)));
     printf("node: %zu neighbours, %s\n", health->neighbours, p2p_outcome_name(verdict->outcome));
     p2p_node_destroy(&node);
     p2p_swarm_destroy(&config->swarm);

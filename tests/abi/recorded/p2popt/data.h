@@ -30,7 +30,6 @@ typedef struct p2p_data_config {
     size_t size;
     const char *limits;
     int allow_disclosure;
-    int accept_findings;
     const char *audit_log;
     const struct p2p_model *initial_model;
 } p2p_data_config;

@@ -33,34 +33,25 @@ typedef struct p2p_neighbour {
 } p2p_neighbour;
 typedef struct p2p_health {
     size_t size;
-    size_t rank, neighbours;
+    size_t rank;
     uint32_t round;
+    uint32_t objective_round;
     int running;
     p2p_end end;
-    double seconds;
-    double compute;
-    double encode;
-    double decode;
-    double wait;
+    size_t neighbours;
+    size_t reachable;
     double consensus;
-    double optimality;
-    double local_objective;
-    uint32_t objective_round;
-    uint64_t bits_sent;
-    uint64_t bytes_sent, bytes_received;
     uint64_t refusals;
     uint64_t invalid_messages;
     uint64_t resyncs;
-    double accuracy, validation_value, validation_accuracy;
-    double busy;
-    uint64_t local_steps;
-    p2p_waiting waiting;
-    size_t reachable;
+    double uptime;
+    double wait;
     double check_age;
     double checkpoint_age;
     double model_age;
 } p2p_health;
-P2P_API p2p_status p2p_node_health(p2p_node *self, p2p_health *out, p2p_neighbour *neighbours, size_t capacity);
+P2P_API p2p_status p2p_node_health(p2p_node *self, p2p_health *out, p2p_statistics *statistics,
+                                   p2p_neighbour *neighbours, size_t capacity);
 #ifdef __cplusplus
 }
 #endif

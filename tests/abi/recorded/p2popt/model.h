@@ -6,7 +6,6 @@
 extern "C" {
 #endif
 typedef struct p2p_model p2p_model;
-typedef enum { P2P_TOLERANCE_NONE, P2P_TOLERANCE_REACHED, P2P_TOLERANCE_MISSED } p2p_tolerance_state;
 P2P_API p2p_status p2p_model_new(p2p_model **out, const p2p_problem *problem, const double *x);
 P2P_API p2p_status p2p_model_write(const p2p_model *self, const char *path);
 P2P_API p2p_status p2p_model_read(p2p_model **out, const char *path);
@@ -26,7 +25,7 @@ typedef struct {
     const char *const *feature_names;
     const p2p_array *arrays;
     size_t array_count;
-    p2p_tolerance_state reached;
+    p2p_outcome outcome;
     size_t failed_sites, unconfirmed_sites;
     const char *const *warnings;
     size_t warning_count;

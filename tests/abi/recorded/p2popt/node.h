@@ -20,10 +20,6 @@ typedef enum {
     P2P_END_FAILED,
     P2P_END_LEFT
 } p2p_end;
-typedef struct {
-    p2p_status status;
-    char text[508];
-} p2p_error;
 typedef enum {
     P2P_EVENT_MORE,
     P2P_EVENT_WAIT,
@@ -37,9 +33,10 @@ typedef struct {
     int wait;
     uint32_t round;
     p2p_view x;
-    p2p_end end;
-    p2p_error error;
     uint32_t batch_index;
+    p2p_end end;
+    p2p_status status;
+    const char *message;
 } p2p_event;
 #define P2P_STILL_ABSENT UINT32_MAX
 typedef struct {
@@ -53,52 +50,52 @@ typedef struct {
     double for_slowest;
     size_t slowest;
 } p2p_waiting;
-struct p2p_report_details;
+typedef struct {
+    size_t size;
+    uint64_t bytes_sent, bytes_received;
+    uint64_t bits_sent;
+    double bits_nominal;
+    uint64_t vectors_sent;
+    double seconds;
+    double compute, encode, decode;
+    double busy;
+    p2p_waiting waiting;
+    uint64_t local_steps;
+    double optimality;
+    double local_objective;
+    double accuracy;
+    double validation_loss, validation_accuracy;
+} p2p_statistics;
 typedef struct {
     size_t size;
     size_t rank;
     uint32_t round;
-    p2p_view x;
-    uint64_t vectors_sent;
-    uint64_t bits_sent;
-    uint64_t bytes_sent, bytes_received;
-    size_t neighbours, absent;
-    double optimality;
-    double seconds;
+    uint32_t resumed;
     p2p_end end;
     const char *parameters;
-    double bits_nominal;
-    uint32_t resumed;
-    double compute, encode, decode;
-    double local_objective;
-    size_t included;
+    const p2p_statistics *statistics;
+    const p2p_verdict *verdict;
+    const p2p_diagnostics *diagnostics;
+    p2p_view x;
     double objective;
-    const p2p_absence *absences;
-    size_t absence_count;
+    size_t included;
     p2p_view personal;
     double personal_value;
-    double accuracy;
-    double validation_value, validation_accuracy;
+    p2p_view prices, warm_start;
+    size_t neighbours, absent;
+    const p2p_absence *absences;
+    size_t absence_count;
     const uint32_t *unconfirmed;
     size_t unconfirmed_count;
-    double busy;
-    uint64_t local_steps;
-    p2p_waiting waiting;
-    const p2p_verdict *verdict;
-    p2p_view prices, warm_start;
     const uint32_t *missing;
     size_t missing_count;
-    const struct p2p_report_details *details;
 } p2p_report;
 typedef void p2p_report_fn(void *user, const p2p_report *report);
-typedef void p2p_round_fn(void *user, uint32_t round);
-typedef void p2p_withdraw_fn(void *user, const char *error);
-typedef char *p2p_ask_fn(void *user);
 struct p2p_health;
 struct p2p_neighbour;
 struct p2p_data_config;
-struct p2p_node_details;
-typedef void p2p_health_fn(void *user, const struct p2p_health *health, const struct p2p_neighbour *neighbours);
+typedef void p2p_health_fn(void *user, const struct p2p_health *health, const p2p_statistics *statistics,
+                           const struct p2p_neighbour *neighbours);
 typedef enum {
     P2P_RESUME_NEVER,
     P2P_RESUME,
@@ -109,30 +106,26 @@ typedef struct {
     p2p_swarm *swarm;
     size_t rank;
     const p2p_identity *identity;
-    p2p_problem *problem;
     const char *listen;
     int listen_fd;
-    uint32_t report_every;
+    int background;
+    size_t threads;
+    p2p_problem *problem;
+    const p2p_loop_config *loop;
+    const struct p2p_data_config *data;
+    p2p_problem *validation;
     const char *checkpoint;
     uint32_t checkpoint_every;
     p2p_resume resume;
-    p2p_report_fn *on_report;
-    p2p_log_fn *on_log;
-    void *user;
-    p2p_ask_fn *on_ask;
-    int report_objective;
-    p2p_round_fn *on_round;
-    size_t threads;
-    const p2p_loop_config *loop;
-    int background;
-    p2p_health_fn *on_health;
-    p2p_problem *validation;
-    p2p_report_fn *on_model;
     const char *state_folder;
     int allow_missing;
-    p2p_withdraw_fn *on_withdraw;
-    const struct p2p_data_config *data;
-    const struct p2p_node_details *details;
+    uint32_t report_every;
+    int report_objective;
+    p2p_report_fn *on_report;
+    p2p_report_fn *on_model;
+    p2p_health_fn *on_health;
+    p2p_log_fn *on_log;
+    void *user;
 } p2p_node_config;
 P2P_API p2p_status p2p_node_new(p2p_node **out, const p2p_node_config *config);
 P2P_API p2p_status p2p_node_new_from_files(p2p_node **out, const char *swarm_file, const char *key_file, p2p_vec x);
@@ -160,27 +153,9 @@ P2P_API p2p_status p2p_node_update_members(p2p_node *self, p2p_swarm *swarm);
 P2P_API p2p_view p2p_node_solution(const p2p_node *self);
 P2P_API p2p_end p2p_node_end(const p2p_node *self);
 P2P_API p2p_status p2p_node_verdict(const p2p_node *self, p2p_verdict *out);
+P2P_API p2p_status p2p_node_diagnostics(const p2p_node *self, p2p_diagnostics *out);
 P2P_API void p2p_node_destroy(p2p_node **self);
-typedef struct {
-    size_t size;
-    double latency;
-    double bandwidth;
-    double compute;
-    double loss;
-    int64_t churn;
-    double churn_every, churn_for;
-    double line;
-    double cpu;
-    double slow;
-    double slow_link;
-    double cut;
-    double cut_for, cut_every;
-    int64_t one_way;
-    double packet_loss;
-    double node_loss;
-    int64_t sick_root;
-} p2p_sim_links;
-P2P_API p2p_status p2p_swarm_run(const p2p_node_config *config, const char *transport, const p2p_sim_links *links,
+P2P_API p2p_status p2p_swarm_run(const p2p_node_config *config, const char *transport,
                                  p2p_status (*problem_of)(void *user, size_t rank, p2p_problem **out),
                                  volatile int *stop);
 #ifdef __cplusplus

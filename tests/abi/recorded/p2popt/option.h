@@ -8,6 +8,10 @@
 #ifdef __cplusplus
 extern "C" {
 #endif
+enum { P2P_TEXT_MAX = 256 };
+typedef struct {
+    char s[P2P_TEXT_MAX];
+} p2p_text;
 typedef enum {
     P2P_OPT_INT,
     P2P_OPT_REAL,

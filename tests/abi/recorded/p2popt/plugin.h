@@ -1,5 +1,6 @@
 #ifndef P2POPT_PLUGIN_H
 #define P2POPT_PLUGIN_H
+#include <p2popt/option.h>
 #include <p2popt/status.h>
 #include <p2popt/vector.h>
 #ifdef __cplusplus

@@ -9,7 +9,6 @@
 extern "C" {
 #endif
 enum {
-    P2P_PROBLEM_GAME = 1,
     P2P_PROBLEM_CONSENSUS = 2,
     P2P_PROBLEM_PROX = 4,
     P2P_PROBLEM_NEURAL_NETWORK = 8,
@@ -22,6 +21,7 @@ typedef struct {
     const p2p_layer *layers;
     size_t layer_count;
     size_t samples;
+    p2p_problem_kind kind;
     unsigned flags;
     p2p_status (*gradient)(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g);
     p2p_status (*objective)(void *user, p2p_view x, const size_t *idx, size_t count, double *value);
@@ -34,7 +34,7 @@ typedef struct {
     const double *lower, *upper;
 } p2p_problem_definition;
 typedef struct p2p_problem p2p_problem;
-P2P_API p2p_status p2p_problem_new_custom(p2p_problem **out, const p2p_problem_definition *table, void *user,
+P2P_API p2p_status p2p_problem_new_custom(p2p_problem **out, const p2p_problem_definition *definition, void *user,
                                           p2p_dtype type);
 P2P_API void p2p_problem_destroy(p2p_problem **self);
 P2P_API size_t p2p_problem_dim(const p2p_problem *self);

@@ -23,16 +23,15 @@ extern "C" {
     X(P2P_EREFUSED, -8, "a peer refused this node, or was refused")                                                  \
     X(P2P_ETIMEDOUT, -9, "a deadline has passed")                                                                    \
     X(P2P_EDIVERGED, -10, "the iterates grew beyond any bound")                                                      \
-    X(P2P_EUSER, -11, "a user callback failed")
+    X(P2P_EUSER, -11, "a user callback failed")                                                                      \
+    X(P2P_EAGAIN, -12, "the result is not ready yet; call again")                                                    \
+    X(P2P_ECANCELED, -13, "the application cancelled the call")                                                      \
+    X(P2P_ENONFINITE, -14, "a submitted vector is not finite")
 typedef enum {
 #define P2P_STATUS_ENUM(name, number, text) name = number,
     P2P_STATUS_MAP(P2P_STATUS_ENUM)
 #undef P2P_STATUS_ENUM
 } p2p_status;
-enum { P2P_TEXT_MAX = 256 };
-typedef struct {
-    char s[P2P_TEXT_MAX];
-} p2p_text;
 P2P_API const char *p2p_status_text(p2p_status status);
 P2P_API const char *p2p_last_error(void);
 P2P_API p2p_status p2p_fail(p2p_status status, const char *format, ...) P2P_PRINTF(2, 3);
@@ -42,8 +41,8 @@ P2P_API p2p_status p2p_fail(p2p_status status, const char *format, ...) P2P_PRIN
         if (p2p_tried_ != P2P_OK)                                                                                    \
             return p2p_tried_;                                                                                       \
     } while (0)
-enum { P2P_LOG_ERROR, P2P_LOG_WARNING, P2P_LOG_NOTICE, P2P_LOG_DEBUG };
-typedef void p2p_log_fn(void *user, int level, size_t rank, const char *line);
+typedef enum { P2P_LOG_ERROR, P2P_LOG_WARNING, P2P_LOG_NOTICE, P2P_LOG_DEBUG } p2p_log_level;
+typedef void p2p_log_fn(void *user, p2p_log_level level, size_t rank, const char *line);
 #ifdef __cplusplus
 }
 #endif

@@ -10,11 +10,11 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "JFClgvEG=MDQM*&7Dcet:[ct6iFPYGz3sGQpJ1?="
-    signing-key: "MqH@ej[.:%NjDZukfwT@3w*}Qq^P$[&)]*+o.jUD"
+    key: "8i.GB{87<HWs97!m?#R:s-E-t1X*3bbUNHptX}}q"
+    signing-key: "+DND(9736li+5V-5Wb!*QRl=0u3FD+C/]8veLfnF"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "VBWAq][MbYg9L^MTkK4wugxTU^iXEY/oYu^KucIM"
-    signing-key: "uh[O4ka4m8D/Xx7ihmt/5WJ=(k7XlCqucVW5IUh0"
+    key: "eE<YVzy1=eX[JSMCnWBvEJL:)8>ZEyY>$#J<f7yx"
+    signing-key: "d(lt[tK$A+jQBHeeE?4=4i=8puKpFP/iR*Cnrpeg"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "!1sm}p>MTx(E5HGuegzon8^=<kE9gD?G4wX]psC]"
-    signing-key: ")!RgD@t$TiWCRZ)iJKas<0s8{kd6u<YCLrP&NwNA"
+    key: "&jbIi0G2$Z11P$%n.8<bm4^TCF2@OY>xP9*-Tk9l"
+    signing-key: "Ozo*tR!N$/aFv<ISTMSg@bM@6B9lSH<w@?==EI^:"

@@ -12,8 +12,8 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "s]+<J34:Zt>s8w/TZfXIYtHjZ7q9q6Gp.EWkE^st"
-    signing-key: "^W8-(a$4Y$1ES#qMn?*IsO9{FwOmtO{oxkZJvT$}"
+    key: "9vP5Tz+mPm&uz88F9HNg![09apNV&9c>W0PzM%AF"
+    signing-key: "x^d.STxa!bt*u%+q-4@U*{j%u.Cd?}WU:e7jzv#G"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "acyxZ?AB1w?Bl0$}1*ntduG48nd760O4NBCj2>/p"
-    signing-key: "l*l!au9xR4)+NH(Pb-vFw^LU)CyQDlh#Lt>o8}i^"
+    key: "3.]E+AnNR2rTsbhzPI.A*R*q<Z0g4J6))fR3mKzi"
+    signing-key: "+>tS>S?)3gi(]fIBaLsJl{9N)g>5asj<NK=jzl09"

@@ -1,7 +1,7 @@
 # A p2popt swarm configuration. p2popt-swarm(5) explains these settings and lists the defaults of the others.
 topology: "ring"
 method: "acold"
-compressor: "qinf:bits=4"
+compressor: "qinf"
 problem: "logistic"
 data: "csv:label=ill,na=auto,missing=drop,scale=standard:table.csv"
 shard: "own"
@@ -19,11 +19,11 @@ columns: |2
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "Xz(.6=7P[Z4y7G!EdB2D6iudUoVtFGu{n]KG9D(."
-    signing-key: "zo@/LgtnXg-::*McB@eWzT}EuRRZtrx=%w-(M:AH"
+    key: "=$lfr{$D%91Y}=+Qh=5}w%P!&KfX+}:/@!HC$tRW"
+    signing-key: "5n8{X(xyMwh2oO5.!J%2v2]@)t!LiSei/8nmes(2"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "8PXwonbDWy-^-XpNYN^-IMZ#uajj[UT1FkmanTb6"
-    signing-key: "IeZleRs8jR+}/4Ad0!eoL8w1vLG9=N)xV6eZMWmJ"
+    key: "KcHg}lpG)HIz(5&Y[Wk<dK?PB2lI(vV??)5p0KCi"
+    signing-key: "mH)/z0xTHqs/0spfqjV!cdCMazdG>Q].x1Qy@Lfz"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "E$n3{.YSq7i@7Oe*srV}-^bPL+^PF[/nL(z?+jXh"
-    signing-key: "2F2e0iwnMC8c$#6hZ<A6e0?pwjFrx8u#mCqmcOtN"
+    key: "C9y#%*Tw%]^qE:a4XO7G<4Syi*2l!+9hWkpE[J^Q"
+    signing-key: "y4<wD{UtvOPz2Ys6ZsL9)u!ASl=c@Yin=3D.y5pb"
