@@ -98,7 +98,7 @@ def test_a_comparison_can_be_copied(clone):
 
 def test_the_results_of_nodes_can_be_copied(clone):
     verdict = p2popt.fit(X, Y, "ridge", rounds=1, tolerance=0).verdict
-    local = p2popt.CoupledResult(np.ones(1), "rounds", 1, 0, 2, 3, verdict, np.ones(1), np.ones(2))
+    local = p2popt.CoupledResult(np.ones(1), "rounds", 1, 2, 3, verdict, np.ones(1), np.ones(2))
     for result in local, p2popt.Report(*range(11), (1,)):
         assert repr(clone(result)) == repr(result)
 

@@ -33,6 +33,6 @@ def test_the_model_checks_its_cells_and_gives_a_warm_start():
     assert fit.model.kind == "factors"
     with pytest.raises(p2popt.InvalidArgument, match="column 20: expected 0 to 19"):
         fit.model.predict([[0, 20]])
-    assert p2popt.fit(KNOWN, MATRIX[*KNOWN.T], PROBLEM, 2, start=fit.model, rounds=1).value < 2 * fit.objective
+    assert p2popt.fit(KNOWN, MATRIX[*KNOWN.T], PROBLEM, 2, start=fit.model, rounds=1).objective < 2 * fit.objective
     with pytest.raises(p2popt.InvalidArgument, match="factor U is 20 by 2: expected 20 by 3"):
         p2popt.fit(KNOWN, MATRIX[*KNOWN.T], PROBLEM + ",rank=3", 2, start=fit.model)

@@ -60,7 +60,7 @@ def test_application_driven_loops_end_with_the_refitted_model():
 
     jac = gradients(sites := raw_sites())
     with p2popt.simulate(9, rounds=60, tolerance=1, **NEEDS_REFIT) as sim:
-        for x, proof in sim.run(loop):
+        for x, certificate in sim.run(loop):
             assert certificate == "valid" and x == pytest.approx(pooled_fit(sites), rel=1e-4)
 
 

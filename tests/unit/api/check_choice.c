@@ -104,11 +104,11 @@ END_TEST
 
 START_TEST(candidates_suit_the_problem)
 {
-    ck_assert_ptr_nonnull(strstr(candidates(NULL), "cold/qinf:bits=4/ring "));
+    ck_assert_ptr_nonnull(strstr(candidates(NULL), "cold/qinf/ring "));
     ck_assert_ptr_null(strstr(listed, "robust-gossip"));
     ck_ok(p2p_swarm_set(swarm, "aggregator", "trimmed-mean"));
     ck_assert_str_eq(candidates(NULL),
-                     "robust-choco/qinf:bits=4/complete robust-gossip/identity/complete dgd/identity/complete ");
+                     "robust-choco/qinf/complete robust-gossip/identity/complete dgd/identity/complete ");
 }
 END_TEST
 
