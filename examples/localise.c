@@ -6,7 +6,6 @@
  */
 #include <math.h>
 #include <p2popt.h>
-#include <p2popt/option.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -97,7 +96,7 @@ report(void *user, const p2p_report *r)
 static p2p_status
 describe(p2p_swarm **swarm)
 {
-    char spec[P2P_TEXT_MAX] = "geometric:range=13.5,positions=";
+    char spec[256] = "geometric:range=13.5,positions=";
     p2p_status st = p2p_swarm_new(swarm);
 
     for (size_t i = 0; i < ROBOTS && st == P2P_OK; i++) {

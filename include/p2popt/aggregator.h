@@ -98,7 +98,7 @@ typedef struct {
  * @return P2P_OK; P2P_EINVAL if a required member is missing or the name is taken; P2P_ENOSPC if 32 custom
  *     aggregators are already registered.
  */
-P2P_API p2p_status p2p_aggregator_register(const p2p_aggregator_definition *table);
+P2P_API p2p_status p2p_aggregator_register(const p2p_aggregator_definition *definition);
 
 #ifdef __cplusplus
 }

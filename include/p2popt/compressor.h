@@ -185,7 +185,7 @@ typedef struct {
  * @return P2P_OK; P2P_EINVAL if a required member is missing or the name is taken; P2P_ENOSPC if 32 custom
  *     compressors are already registered.
  */
-P2P_API p2p_status p2p_compressor_register(const p2p_compressor_definition *table);
+P2P_API p2p_status p2p_compressor_register(const p2p_compressor_definition *definition);
 
 #ifdef __cplusplus
 }

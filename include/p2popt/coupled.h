@@ -53,13 +53,13 @@ typedef struct {
      */
     p2p_status (*solve)(void *user, const double *w, const double *t, double *x);
     /**
-     * An alternative to `solve` that stores the gradient of f_i at x in g. The library then solves the subproblem
-     * approximately, with 30 projected gradient steps per round.
+     * An alternative to `solve` that stores the gradient of f_i at x in g, which is zero on entry. The library then
+     * solves the subproblem approximately, with 30 projected gradient steps per round.
      */
     p2p_status (*gradient)(void *user, const double *x, double *g);
     double smoothness; /* with `gradient`: the Lipschitz constant of the gradient, which must be positive */
-    const double *lower,
-        *upper; /* with `gradient`: `dim` lower and upper bounds, possibly infinite; NULL: unbounded */
+    /** With `gradient`: `dim` lower and upper bounds, which may be infinite. A NULL array means no bounds. */
+    const double *lower, *upper;
     /**
      * The `warm_start_count` doubles that this node reported as `warm_start` in an earlier run, or NULL. The costs,
      * sets and shares may have changed since, but the dimensions, units and graph must be the same.
@@ -79,11 +79,11 @@ typedef struct {
  * The problem cannot be evaluated through oracle.h, and p2p_problem_dim returns its message length, budgets + width.
  *
  * @param out receives the problem, which the caller frees with p2p_problem_destroy, or NULL on error.
- * @param table copied, together with its arrays.
+ * @param definition copied, together with its arrays.
  * @param user passed to the callbacks.
  * @return P2P_OK; P2P_EINVAL if a member is invalid; P2P_ENOMEM.
  */
-P2P_API p2p_status p2p_problem_new_coupled(p2p_problem **out, const p2p_coupled_definition *table, void *user);
+P2P_API p2p_status p2p_problem_new_coupled(p2p_problem **out, const p2p_coupled_definition *definition, void *user);
 
 #ifdef __cplusplus
 }

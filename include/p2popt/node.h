@@ -72,6 +72,11 @@ typedef struct {
      * samples, because some methods evaluate one minibatch at several points. UINT32_MAX requests the full gradient.
      */
     uint32_t batch_index;
+    /**
+     * With P2P_EVENT_GRADIENT: 1 if x is not an iterate, but a point that a convergence check or the start-up
+     * examines. The number of such requests differs between nodes, and their gradients may be infinite or NaN.
+     */
+    int is_probe;
     p2p_end end;       /* with P2P_EVENT_END: the reason */
     p2p_status status; /* with P2P_END_FAILED: the error; otherwise P2P_OK */
     /** With P2P_END_FAILED: the error message. It is never NULL, and is valid until the node is destroyed. */
@@ -351,8 +356,8 @@ P2P_API int p2p_node_fd(p2p_node *self);
  * @param seconds the timeout, from 0 to INFINITY. A stage that has already started is completed.
  * @param event as for p2p_node_step. It may be NULL, in which case calls after the end of the run return P2P_EINVAL.
  * @return P2P_OK with P2P_EVENT_GRADIENT or a normal P2P_EVENT_END; P2P_EAGAIN if the gradient was accepted but the
- *     timeout expired, so call again; P2P_ENONFINITE if the gradient was rejected because it is not finite, so
- *     replace it and call again; P2P_EINVAL if the call was invalid. If event->end is P2P_END_FAILED, the status is
+ *     timeout expired, so call again; P2P_ENONFINITE if the gradient was rejected because it is not finite, in
+ *     which case the event repeats the request; P2P_EINVAL if the call was invalid. If event->end is P2P_END_FAILED, the status is
  *     a fatal error as for p2p_node_run.
  */
 P2P_API p2p_status p2p_node_next(p2p_node *self, double seconds, p2p_event *event);
@@ -476,7 +481,7 @@ P2P_API p2p_status p2p_node_mean(p2p_node *self, double *values, size_t count);
 
 /**
  * Average a few numbers over the swarm and wait for the result. This is the blocking form of p2p_node_mean for
- * application-driven loops. Call it after P2P_EVENT_GRADIENT and before submitting any layer.
+ * application-driven loops. Call it after a P2P_EVENT_GRADIENT whose `is_probe` is 0, before submitting any layer.
  *
  * The mean includes the nodes that call this function for the same gradient, and excludes those that fail, leave, or
  * submit their gradient without calling it. The nodes of a swarm must not mix this function with p2p_node_mean.
@@ -552,6 +557,7 @@ P2P_API void p2p_node_destroy(p2p_node **self);
  * @param problem_of creates the problem for each rank, of which the node takes ownership. If it is NULL, the
  *     `problem` and `data` settings are used.
  * @param stop an optional flag that a signal handler or another thread can set to stop the run, like p2p_node_stop.
+ *     With "inproc", the library also sets it if the threads cannot all be started.
  * @return P2P_OK if every node ended normally; P2P_ENOTSUP if `config` sets an unsupported member; otherwise the
  *     first error, with "node N: " prepended to its message.
  */

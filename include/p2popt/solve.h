@@ -11,7 +11,8 @@
  *     p2p_solve_in_process(&problem, 8, x, &verdict);
  *     p2p_solve(&problem, "swarm.yaml", "node-0.cert_secret", x, &verdict);
  *
- * x is a solution if verdict.success is 1, and verdict.message says why it is or is not.
+ * x is a solution if verdict.success is 1, and verdict.message says why it is or is not. This assumes a correct
+ * gradient: one that contradicts `objective` only causes a warning in the message.
  */
 #ifndef P2POPT_SOLVE_H
 #define P2POPT_SOLVE_H
@@ -120,6 +121,7 @@ typedef struct {
  *     node 0's point, projected onto the feasible set; libp2popt(3) has the exceptions. After an error, x is unchanged.
  * @param verdict receives the termination status. The caller must set verdict->size. After any error other than an
  *     invalid verdict->size, `success` is 0 and `message` repeats the error, so testing `success` alone is enough.
+ *     The counts are then 0.
  * @return P2P_OK if the run ended normally, which does not imply success; P2P_EINVAL or P2P_EPARSE if the problem, the
  *     initial point, a setting, a file or a `size` member is invalid; P2P_ENOTSUP if the settings cannot be combined;
  *     P2P_EIO if a file cannot be read or the address is in use; P2P_EREFUSED if the key is not accepted, a neighbour

@@ -50,7 +50,7 @@ P2P_API void p2p_swarm_destroy(p2p_swarm **self);
  * Change one setting of a configuration.
  *
  * @param name the name of a setting in p2popt-swarm(5), such as "topology".
- * @param value the value as it would appear in the file. It is copied.
+ * @param value the value as it would appear in the file, of at most 255 bytes. It is copied.
  * @return P2P_OK; P2P_EINVAL or P2P_EPARSE if the name or value is invalid; P2P_EINVAL if the configuration is
  *     frozen.
  */

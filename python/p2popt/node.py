@@ -383,6 +383,11 @@ class Node:
         return status == lib.P2P_OK
 
     @property
+    def is_probe(self) -> bool:
+        """True if x is not an iterate, but a point that a convergence check or the start-up examines."""
+        return bool(self._event.is_probe)
+
+    @property
     def round(self) -> int:
         """The number of completed rounds."""
         return self._event.round
@@ -411,7 +416,8 @@ class Node:
     def mean(self, values: ArrayLike, *, quiet: bool = False) -> np.ndarray:
         """Average an array over the nodes that call this method for the same gradient, and wait for the result.
 
-        Unless `quiet` is set, the excluded nodes are logged whenever they change.
+        Do not call it while `is_probe` is set, because the nodes receive different numbers of such requests. Unless
+        `quiet` is set, the excluded nodes are logged whenever they change.
 
         Returns:
             A new float64 array with the shape of `values`.

@@ -40,7 +40,7 @@ def tool(folder, methods, **options):
     [
         dict(shard="dirichlet", seed=3),
         dict(shard="shuffled:validation=20%", batch=5),
-        dict(shard="by-label", measure="value tail", byzantine="sign-flip@1", tuning_seeds=1),
+        dict(shard="by-label", measure="objective tail", byzantine="sign-flip@1", tuning_seeds=1),
         dict(measure="round when bytes_per_node >= 1kB", tuning_seeds=1, candidates=2),
         dict(measure="objective when bits_per_node >= 5000", tuning_seeds=1, candidates=2),
     ],

@@ -75,7 +75,7 @@ def follow(readings_in, method, rounds):
                 g[:] = CURVATURE * (x - readings_in(node.round, calls)[rank])
         return x
 
-    with p2popt.simulate(NODES, method=method, rounds=rounds, compute=0.01) as sim:
+    with p2popt.simulate(NODES, method=method, rounds=rounds, tolerance=0, compute=0.01) as sim:
         return sim.run(sensor)
 
 

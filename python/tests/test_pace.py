@@ -39,7 +39,7 @@ def simulate(**settings):
 @pytest.mark.slow
 def test_the_fast_nodes_do_not_pull_the_result(loop, method):
     rate, distance = (0.005, 0.1 * PULL) if method == "local-sgd" else (0.02, 1e-3 * PULL)
-    simulation = simulate(method=method + f":step={rate}" * (loop == "gradients"), rounds=120)
+    simulation = simulate(method=method + f":step={rate}" * (loop == "gradients"), rounds=120, tolerance=0)
 
     def work(swarm, rank):
         x, g = np.zeros(3), np.zeros(3)

@@ -76,10 +76,13 @@ def test_all_interfaces_follow_the_table_of_endings(ending, outcome, success, ch
     status, written, summary = in_command(tmp_path, rows, optimum="none", **settings)
     assert [text(lib.p2p_outcome_name(raw.outcome)), result.verdict.outcome, written["outcome"]] == [outcome] * 3
     assert [raw.success, result.success, written["success"], 1 - status] == [success == "yes"] * 4
-    assert [reason != "none" for reason in (result.verdict.reason, written["reason"])] == [success == "no"] * 2
+    reasons, is_too_short = [result.verdict.reason, written["reason"]], ending == "round limit before any check"
+    assert [reason != "none" for reason in reasons] == [success == "no"] * 2
     for message in text(raw.message), result.message, summary:
         assert ("not checked" in message) == (checked == "no"), message
-        assert ("set the tolerance to 0" in message) == (checked == success == "no"), message
+        # Waiving the check would accept a point that is far from the solution if more rounds would bring a check.
+        assert ("allow more rounds" in message and reasons == ["round-limit"] * 2) or not is_too_short, message
+        assert ("set the tolerance to 0" in message) == (checked == success == "no" and not is_too_short), message
 
 
 @pytest.mark.parametrize(

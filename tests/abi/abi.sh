@@ -54,10 +54,10 @@ refuses() { edit "$1" "$2" && ! abi compare include "$recorded" >out && said out
 check "a last member of the verdict is accepted" accepts verdict.h 's/^} p2p_verdict;/double added;\n&/'
 check "and of a report and a config" accepts node.h 's/^} p2p_\(report\|node_config\);/double added;\n&/'
 check "and a function" accepts version.h 's/^P2P_API.*/&\nP2P_API int p2p_added(void);/'
-check "and a last constant" accepts verdict.h 's/P2P_PARTIAL$/&, P2P_ADDED/'
+check "and a last constant" accepts verdict.h 's/P2P_REASON_ROUND_LIMIT$/&, P2P_ADDED/'
 check "and a status" accepts status.h 's/X(P2P_ENONFINITE.*/& X(P2P_EADDED, -99, "")/'
 check "a member in the middle is refused" refuses verdict.h 's/double tolerance;/double added;\n&/' \
-    "p2p_verdict.tolerance at byte 24 is missing"
+    "p2p_verdict.tolerance at byte 32 is missing"
 cannot_be_recorded() { cp -R "$recorded" copy && chmod -R u+w copy && ! abi record include copy && diff -r "$recorded" copy; }
 check "and cannot be recorded" cannot_be_recorded
 check "a member in the padding is refused" refuses model.h 's/^} p2p_model_info;/int added;\n&/' "is within the recorded struct"

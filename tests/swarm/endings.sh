@@ -41,12 +41,14 @@ leaves_while_waiting() {
 check "a site that leaves before the first round reports no objective" leaves_while_waiting
 
 stopped_while_waiting() {
-    local_swarm unstarted-training --tolerance auto --data sample:heart --problem logistic --batch 4 || return 1
+    rm -rf unstarted-training
+    local_swarm unstarted-training --data sample:heart --problem logistic --batch 4 "$@" || return 1
     site 0 && wait_for 60 test -S control-0 && "$P2POPT" stop control-0 || return 1
     expect_exit 1 $pid0 || return 1
     said 0.out "stopped after 0 rounds" "not converged" && ! grep "set the tolerance" 0.out
 }
-check "a training run that is stopped before the first round fails" stopped_while_waiting
+check "a training run that is stopped before the first round fails" stopped_while_waiting --tolerance auto
+check "also if its rounds are fixed" stopped_while_waiting --rounds 100
 
 printed_stop() {
     local_swarm printed 2>"$work/notes" || return 1

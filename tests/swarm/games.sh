@@ -29,7 +29,7 @@ matrix() {
 check "own payoffs are averaged" matrix
 discloses() {
     said 1.err "it learns the matrix of the game at any size" && said 1/out/sent.jsonl "its Jacobian" &&
-        said 0.err "Newton restart" && said 1.out "Newton point" && said 1/out/model.json has_newton_restart
+        said 0.err "Newton restart" && said 1.out "Newton point" && said 1/out/model.json '"newton_restart": true'
 }
 check "the consent, both logs and the summary mention the Newton steps" discloses
 

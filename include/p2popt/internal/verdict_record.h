@@ -33,7 +33,8 @@ typedef struct {
     p2p_end end;         /* P2P_END_NONE while the verdict is provisional */
     p2p_outcome outcome; /* provisional until the end, and P2P_NOT_CONVERGED after an error */
     p2p_measure measure;
-    int is_pooled; /* 1: `optimality` is not in `measure`, but the relative error of p2p_objective_check */
+    int has_checks; /* 1: periodic convergence checks decide the outcome */
+    int is_pooled;  /* 1: `optimality` is not in `measure`, but the relative error of p2p_objective_check */
     double optimality, tolerance, duality_gap, drift;
     double objective, initial_objective;
     p2p_baseline no_better_than;

@@ -40,15 +40,15 @@ mark(const char *list, size_t nodes, unsigned char *is_byzantine)
         if (*at == '-' && (at++, !read_rank(&at, &last)))
             break;
         if (first > last || last >= nodes)
-            return p2p_fail(P2P_EINVAL, "byzantine \"@%s\": nodes %zu to %zu: expected nodes from 0 to %zu", list,
-                            first, last, nodes - 1);
+            return p2p_fail(P2P_EINVAL, "attack \"@%s\": nodes %zu to %zu: expected nodes from 0 to %zu", list, first,
+                            last, nodes - 1);
         memset(is_byzantine + first, 1, last - first + 1);
         if (*at == '\0')
             return P2P_OK;
         if (*at++ != ',')
             break;
     }
-    return p2p_fail(P2P_EPARSE, "byzantine \"@%s\": expected nodes, such as 3,5-7", list);
+    return p2p_fail(P2P_EPARSE, "attack \"@%s\": expected nodes, such as 3,5-7", list);
 }
 
 /* Marks the nodes listed after the '@', or this node if there is no list, and requires an honest majority. */
@@ -81,11 +81,11 @@ p2pi_role_new(p2pi_role **out, const char *text, size_t nodes, size_t rank)
 
     *out = NULL;
     if (length >= sizeof attack)
-        return p2p_fail(P2P_EPARSE, "byzantine \"%.40s...\": longer than %zu characters", text, sizeof attack - 1);
+        return p2p_fail(P2P_EPARSE, "attack \"%.40s...\": longer than %zu characters", text, sizeof attack - 1);
     if ((*out = calloc(1, sizeof **out + nodes)) == NULL)
         return p2pi_fail_memory("byzantine", nodes);
     snprintf(attack, sizeof attack, "%.*s", (int)length, text);
-    snprintf((*out)->name, sizeof(*out)->name, "byzantine \"%s\"", attack);
+    snprintf((*out)->name, sizeof(*out)->name, "attack \"%s\"", attack);
     (*out)->nodes = nodes;
     (*out)->rank = rank;
     st = p2pi_attack_new(&(*out)->attack, attack);

@@ -83,6 +83,8 @@ p2pi_callback_begin(void)
 p2p_status
 p2pi_callback_end(p2p_status status)
 {
+    if (status > P2P_OK || status < P2P_ENONFINITE) /* neighbours would take such a code for a corrupt message */
+        return p2p_fail(P2P_EUSER, "returned %d: expected P2P_OK or the result of p2p_fail", (int)status);
     if (status == P2P_OK || !stale)
         return status;
     return p2p_fail(status, "returned %d (%s) without calling p2p_fail", (int)status, p2p_status_text(status));

@@ -233,7 +233,10 @@ publish_verdict(const p2p_node *self, p2p_verdict *verdict, p2p_diagnostics *dia
     P2PI_HOLD_NODE_LOCK(self->node_lock);
     const p2p_verdict_record record = p2pi_machine_verdict(self->driver.machine);
 
-    return p2p_verdict_publish(&record, p2pi_machine_missing(self->driver.machine), verdict, diagnostics);
+    P2P_TRY(p2p_verdict_publish(&record, p2pi_machine_missing(self->driver.machine), verdict, diagnostics));
+    if (verdict != NULL && record.end == P2P_END_FAILED)
+        snprintf(verdict->message, sizeof verdict->message, "%s", p2pi_machine_look(self->driver.machine).message);
+    return P2P_OK;
 }
 
 p2p_status

@@ -29,7 +29,7 @@ reason_not_converged(const p2p_verdict_record *self)
         return self->stall == P2P_STALLED_BY_ROUNDING ? P2P_REASON_PRECISION : P2P_REASON_STALLED;
     if (self->end != P2P_END_ROUNDS)
         return P2P_REASON_STOPPED;
-    if (p2p_verdict_lacks_check(self) || self->optimality <= self->tolerance)
+    if ((p2p_verdict_lacks_check(self) && !self->has_checks) || self->optimality <= self->tolerance)
         return P2P_REASON_NOT_CHECKED;
     return P2P_REASON_ROUND_LIMIT;
 }

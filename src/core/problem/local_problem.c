@@ -227,6 +227,7 @@ descend(local_problem *self, const double *w, const double *t, double *x, double
 
     *residual = 0;
     ++*self->gradients;
+    memset(self->g, 0, f->dim * sizeof *self->g);
     P2P_TRY(check_result("gradient", P2PI_CALLBACK(f->gradient(self->user, x, self->g)), self->g, f->dim));
     p2pi_keep_alive();
     for (size_t k = 0; k < f->dim; k++) {

@@ -360,7 +360,8 @@ try_next(application *self)
     if (self->event.round > 0) {       /* until the test for noise has ended, this could be a minibatch to skip */
         compute(self);
         self->g[WIDTH + 2] = INFINITY;
-        ck_fails(p2p_node_next(self->node, 1, NULL), P2P_ENONFINITE, "layer b, entry 2");
+        ck_fails(p2p_node_next(self->node, 1, &self->event), P2P_ENONFINITE, "layer b, entry 2");
+        ck_assert_int_eq(self->event.kind, P2P_EVENT_GRADIENT);
     }
     compute(self);
     ck_ok(p2p_node_submit_layer(self->node, 1));
@@ -388,6 +389,29 @@ START_TEST(a_blocking_mean_includes_the_nodes_that_ask)
     train_all(wait_for_mean);
     ck_assert_int_eq(apps->event.end, P2P_END_ROUNDS);
     ck_assert_int_eq(p2p_node_wait_mean(apps->node, &(double){ 0 }, 1, 0), P2P_EINVAL);
+}
+END_TEST
+
+static void
+average_ranks_at_iterates(application *self)
+{
+    double rank = (double)self->config.rank;
+
+    if (self->event.is_probe)
+        return;
+    ck_ok(p2p_node_wait_mean(self->node, &rank, 1, INFINITY));
+    ck_assert_double_eq(rank, (NODES - 1) / 2.0);
+}
+
+/* The convergence checks and the estimation of L request different numbers of gradients from the nodes. */
+START_TEST(a_mean_at_every_iterate_includes_all_nodes)
+{
+    DESCRIBE("topology", "path");
+    for (size_t i = 0; _i && i < NODES; i++)
+        apps[i].own.smoothness = apps[i].own.strong_convexity = 0;
+    open_all(open_background);
+    train_all(average_ranks_at_iterates);
+    ck_assert_int_eq(apps->event.end, P2P_END_TOLERANCE);
 }
 END_TEST
 
@@ -492,6 +516,7 @@ app_loop_suite(void)
     tcase_add_test(tc, updates_in_place_and_gradients_do_not_mix);
     tcase_add_test(tc, own_loops_share_the_first_model_and_a_mean);
     tcase_add_loop_test(tc, a_blocking_mean_includes_the_nodes_that_ask, 0, 2);
+    tcase_add_loop_test(tc, a_mean_at_every_iterate_includes_all_nodes, 0, 2);
     tcase_add_test(tc, timeouts_and_refused_gradients_do_not_change_the_result);
     tcase_add_test(tc, a_fatal_error_never_asks_for_another_call);
     tcase_add_loop_test(tc, a_round_limit_keeps_the_convergence_checks, 0, 2);

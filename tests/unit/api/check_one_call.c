@@ -372,7 +372,7 @@ START_TEST(the_last_check_has_the_loss_and_the_slope)
     ck_assert_int_ne(diagnostics.trend, P2P_TREND_NONE);
     failing_call = 1;
     ck_assert_int_eq(p2p_solve_in_process(&problem, 3, (double[]){ 0 }, &verdict), P2P_EUSER);
-    ck_assert_ptr_nonnull(strstr(p2p_last_error(), "value of node"));
+    ck_assert_ptr_nonnull(strstr(p2p_last_error(), "objective of node"));
     failing_call = 0;
 }
 END_TEST
