@@ -66,7 +66,7 @@ def has_newton_restart(result):
 
 def compression(problem):
     result = simulate(f"{PROBLEMS[problem]} --topology complete")
-    assert result["compressor"] == "qinf:bits=4"
+    assert result["compressor"] == "qinf"
     assert result["bits_per_node"] < 0.4 * result["bits_uncompressed"]  # float32 alone would give 0.5
     return entry_of(problem, result)
 

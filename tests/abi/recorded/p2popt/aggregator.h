@@ -33,7 +33,7 @@ typedef struct {
     size_t work_size;
     void (*apply)(const void *param, const p2p_aggregator_input *in, p2p_vec z);
 } p2p_aggregator_definition;
-P2P_API p2p_status p2p_aggregator_register(const p2p_aggregator_definition *table);
+P2P_API p2p_status p2p_aggregator_register(const p2p_aggregator_definition *definition);
 #ifdef __cplusplus
 }
 #endif

@@ -75,7 +75,7 @@ typedef struct {
     p2p_status (*encode)(p2p_compressor_call *call, p2p_view x, uint8_t *buf, size_t *len);
     p2p_status (*decode)(p2p_compressor_call *call, const uint8_t *buf, size_t len, p2p_vec y);
 } p2p_compressor_definition;
-P2P_API p2p_status p2p_compressor_register(const p2p_compressor_definition *table);
+P2P_API p2p_status p2p_compressor_register(const p2p_compressor_definition *definition);
 #ifdef __cplusplus
 }
 #endif

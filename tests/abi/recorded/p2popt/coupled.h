@@ -20,12 +20,11 @@ typedef struct {
     p2p_status (*solve)(void *user, const double *w, const double *t, double *x);
     p2p_status (*gradient)(void *user, const double *x, double *g);
     double smoothness;
-    const double *lower,
-        *upper;
+    const double *lower, *upper;
     const double *warm_start;
     size_t warm_start_count;
 } p2p_coupled_definition;
-P2P_API p2p_status p2p_problem_new_coupled(p2p_problem **out, const p2p_coupled_definition *table, void *user);
+P2P_API p2p_status p2p_problem_new_coupled(p2p_problem **out, const p2p_coupled_definition *definition, void *user);
 #ifdef __cplusplus
 }
 #endif

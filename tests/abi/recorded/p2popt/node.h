@@ -34,6 +34,7 @@ typedef struct {
     uint32_t round;
     p2p_view x;
     uint32_t batch_index;
+    int is_probe;
     p2p_end end;
     p2p_status status;
     const char *message;
