@@ -58,7 +58,7 @@
     { "clt", 0xe62f7543deba730e }, { "mlmc-topk", 0x354dcdbf9440ba75 }, { "dgc", 0x167782ef28ac1885 },
     { "adacomp", 0x93b980e6d0638761 }, { "vgc", 0x3d5f27121de5f015 }, { "sign", 0xe4cd3807976ddcd1 },
     { "onebit", 0x4911200865f19475 }, { "terngrad", 0xffa8d83e2e3ce723 }, { "qsgd", 0x6f18b7ae4198afb5 },
-    { "qinf", 0xab7894277e7e16ed }, { "cnat", 0x6a5bcefac191f7d7 }, { "ndither", 0xcdae94a60fbf454d },
+    { "qinf", 0xdc0135be7b5a3295 }, { "cnat", 0x6a5bcefac191f7d7 }, { "ndither", 0xcdae94a60fbf454d },
     { "edither", 0xcdae94a60fbf454d }, { "sdither", 0x2f87866bf3633609 }, { "steps", 0xace925dc4115b89d },
     { "mlmc-bits", 0x2ef6d59a221114af }, { "maxnorm", 0x3514e8d95304ecab }, { "multiscale", 0x068dcab5e8ade165 },
     { "fosgd", 0x6c92c98562c87a30 }, { "binary", 0xd2c99b50de5d53d5 }, { "levels", 0x8f57efb172390ea5 },

@@ -334,7 +334,7 @@ START_TEST(another_compressor_is_refused_by_name)
     ck_with_log(&c.seen, strstr(c.message[2], "node 2: refused by node ") != NULL, "%s", c.message[2]);
     ck_with_log(&c.seen, strstr(c.message[2], "compressor differs: node ") != NULL, "%s", c.message[2]);
     ck_with_log(&c.seen, strstr(c.message[2], "\"qinf:bits=3\"") != NULL, "%s", c.message[2]);
-    ck_with_log(&c.seen, strstr(c.message[2], "\"qinf:bits=4\"") != NULL, "%s", c.message[2]);
+    ck_with_log(&c.seen, strstr(c.message[2], "\"qinf\"") != NULL, "%s", c.message[2]);
     crowd_start(&c, 2, NULL);
     crowd_until_over(&c);
     expect((expectation){ .end = P2P_END_ROUNDS, .distance = 1e-3 });

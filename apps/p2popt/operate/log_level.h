@@ -9,7 +9,7 @@ log_level_name(p2p_log_level level)
 {
     static const char *const names[] = { "error", "warning", "notice", "debug" };
 
-    return names[level < P2P_LOG_ERROR || level > P2P_LOG_DEBUG ? P2P_LOG_DEBUG : level];
+    return names[level > P2P_LOG_DEBUG ? P2P_LOG_DEBUG : level];
 }
 
 #endif

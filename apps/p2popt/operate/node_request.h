@@ -44,7 +44,7 @@ typedef struct {
     saving_arguments saving;
     site_arguments site;
     web_page page;
-    p2p_log_level log_level;
+    int log_level; /* a p2p_log_level, or -1 until the default has been chosen */
     bool json, allow_missing;
     bool is_launched; /* a launcher gives the rank, and the node makes its key */
     bool is_quiet;    /* only warnings and errors are printed, because rank 0 reports the run */

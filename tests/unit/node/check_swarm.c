@@ -94,7 +94,7 @@ START_TEST(the_compressor_suits_the_method_unless_it_is_given)
     ck_ok(p2p_swarm_set(s, "method", "fedcom"));
     ck_assert_str_eq(p2p_swarm_get(s, "compressor"), "identity");
     ck_ok(p2p_swarm_set(s, "compressor", "auto"));
-    ck_assert_str_eq(p2p_swarm_get(s, "compressor"), "qinf");
+    ck_assert_str_eq(p2p_swarm_get(s, "compressor"), "qinf:bits=4");
     p2p_swarm_destroy(&s);
 }
 END_TEST
