@@ -73,8 +73,8 @@ typedef struct {
      */
     uint32_t batch_index;
     /**
-     * With P2P_EVENT_GRADIENT: 1 if x is not an iterate, but a point that a convergence check or the start-up
-     * examines. The number of such requests differs between nodes, and their gradients may be infinite or NaN.
+     * With P2P_EVENT_GRADIENT: 1 for an extra request, with which the node measures the curvature or checks
+     * convergence. Its x need not be an iterate, and the number of such requests differs between nodes.
      */
     int is_probe;
     p2p_end end;       /* with P2P_EVENT_END: the reason */
@@ -351,7 +351,7 @@ P2P_API int p2p_node_fd(p2p_node *self);
 /**
  * Submit a gradient and run the node until it needs the next one or ends. This function requires an
  * application-driven loop; see p2p_loop_config. If no gradient has been requested, as on the first call, none is
- * submitted.
+ * submitted. The node accepts a gradient that is not finite if it can reject the point instead, as with most probes.
  *
  * @param seconds the timeout, from 0 to INFINITY. A stage that has already started is completed.
  * @param event as for p2p_node_step. It may be NULL, in which case calls after the end of the run return P2P_EINVAL.

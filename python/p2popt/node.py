@@ -384,7 +384,7 @@ class Node:
 
     @property
     def is_probe(self) -> bool:
-        """True if x is not an iterate, but a point that a convergence check or the start-up examines."""
+        """True for an extra request that measures the curvature or checks convergence, whose x need not be an iterate."""
         return bool(self._event.is_probe)
 
     @property

@@ -163,6 +163,8 @@ typedef struct {
      * also set or clear it, which affects only the handling of the gradient.
      */
     int explores;
+    /** Set while the requested gradient is an extra one that other nodes need not request; see p2p_event.is_probe. */
+    int probes;
     /**
      * With P2P_COLLECTIVE_RESTARTS, the round of the latest restart, or 0. From then on, the method works in
      * preconditioned variables, in which the curvature is about 1.
