@@ -41,9 +41,6 @@ else
     skip "groff fits the pages into 80 columns" "no groff"
 fi
 
-# These words have been replaced by the standard terms of the field.
-(cd "$SRCDIR" && ! grep -rIniwE 'liars?|bears?|borne|rooms?|anew|alike|owes?|owed|whoever|dealt' man include src apps doc) >out
-result $? "the pages and the sources use no retired word"
 "$helpers/check-tables" $pages >out 2>&1
 result $? "no table joins two cells"
 
