@@ -1,8 +1,19 @@
 #!/bin/sh
 # Checks the manual pages: their syntax, their options and entries against the program, and their examples.
+#
+# MAN_PAGES="p2popt-cold.7 p2popt-run.1" limits the syntax checks and the examples, which take most of the time, to
+# these pages. The comparisons of the whole manual with the program always run.
 man=$SRCDIR/man
 pages=$(ls "$man"/*.[1357] "$man"/research/*.[1357])
-path_of() { echo "$pages" | grep -F "/$1"; }
+path_of() { echo "$pages" | grep "/$1\$"; }
+selected_pages=$pages
+if [ -n "$MAN_PAGES" ]; then
+    selected_pages=$(for name in $MAN_PAGES; do path_of "${name##*/}" || exit; done) || {
+        echo "Bail out! MAN_PAGES takes file names such as p2popt-cold.7, not $MAN_PAGES"
+        exit 99
+    }
+fi
+selected() { echo "$selected_pages" | grep -q "/$1\$"; }
 helpers=$SRCDIR/tests/docs/page-checks
 work=$(mktemp -d "${TMPDIR:-/tmp}/p2popt-man-XXXXXX") || exit 99
 trap 'rm -rf "$work"' EXIT
@@ -22,7 +33,7 @@ result() { # STATUS TITLE: output of the check is in `out`
 }
 skip() { n=$((n + 1)); echo "ok $n - $1 # SKIP $2"; }
 
-for page in $pages; do
+for page in $selected_pages; do
     name=$(basename "$page")
     if command -v mandoc >/dev/null 2>&1; then
         mandoc -Tlint -Wwarning "$page" >out 2>&1
@@ -34,14 +45,14 @@ done
 
 # The man of Debian uses groff, which garbles a table that is too wide for a terminal.
 if command -v groff >/dev/null 2>&1; then
-    for page in $pages; do groff -mdoc -Tutf8 -rLL=78n -z "$page" 2>&1; done | grep "break line" >out
+    for page in $selected_pages; do groff -mdoc -Tutf8 -rLL=78n -z "$page" 2>&1; done | grep "break line" >out
     [ ! -s out ]
     result $? "groff fits the pages into 80 columns"
 else
     skip "groff fits the pages into 80 columns" "no groff"
 fi
 
-"$helpers/check-tables" $pages >out 2>&1
+"$helpers/check-tables" $selected_pages >out 2>&1
 result $? "no table joins two cells"
 
 # The index of man keeps the quotes around an argument of .Nd.
@@ -124,7 +135,7 @@ result $? "the method of p2popt-custom-method(7), which check_outside_methods ru
 (cd "$SRCDIR" && "$helpers/check-messages" man/p2popt-troubleshooting.7 $(find src apps include -name '*.[ch]')) >out 2>&1
 result $? "the sources have the messages of p2popt-troubleshooting(7)"
 
-for page in "$man"/*.[157] "$man"/research/*.[157]; do
+for page in $(echo "$selected_pages" | grep -v '\.3$'); do
     name=$(basename "$page")
     "$helpers/extract-examples" "$page" >script
     [ -s script ] || continue
@@ -135,10 +146,14 @@ for page in "$man"/*.[157] "$man"/research/*.[157]; do
     result $status "the examples of $name run"
 done
 
-grep '"rank": 2' p2popt-membership.7/third/model.json >out 2>&1
-result $? "a third node has joined the service of p2popt-membership(7)"
-grep '^NIDS .* loses$' p2popt-lab-compare.1.log >out 2>&1 && [ -s p2popt-lab-compare.1/paper/table.tex ]
-result $? "the comparison of p2popt-lab-compare(1) has a verdict and a table"
+if selected p2popt-membership.7; then
+    grep '"rank": 2' p2popt-membership.7/third/model.json >out 2>&1
+    result $? "a third node has joined the service of p2popt-membership(7)"
+fi
+if selected p2popt-lab-compare.1; then
+    grep '^NIDS .* loses$' p2popt-lab-compare.1.log >out 2>&1 && [ -s p2popt-lab-compare.1/paper/table.tex ]
+    result $? "the comparison of p2popt-lab-compare(1) has a verdict and a table"
+fi
 
 # The numbers that the pages state. These checks read the results of the examples.
 rows() { sed -n "/^\.S[hs] $2/,/^\.El/ s/ Ta / /gp" "$man/$1" | sed '1d; s/^\.It //'; } # PAGE HEADING
@@ -156,45 +171,55 @@ costs() { # RUN ROUNDS KB [SECONDS]: the run has converged at this cost
     [ $# = 3 ] || near "$(member seconds)" "$4" 1.3
 }
 
-rows p2popt-topologies.7 "Measured costs" >table
-while read -r topology _ gap rounds kilobytes seconds; do
-    near "$(p2popt topology describe --nodes 20 "$topology" | sed -n 's/^[a-z ]*gap  *//p')" "$gap" 1.05
-    costs "p2popt-topologies.7/$topology" "$rounds" "$kilobytes" "$seconds"
-done <table >out 2>&1
-[ -s table ] && [ ! -s out ]
-result $? "p2popt-topologies(7) has the measured costs"
+if selected p2popt-topologies.7; then
+    rows p2popt-topologies.7 "Measured costs" >table
+    while read -r topology _ gap rounds kilobytes seconds; do
+        near "$(p2popt topology describe --nodes 20 "$topology" | sed -n 's/^[a-z ]*gap  *//p')" "$gap" 1.05
+        costs "p2popt-topologies.7/$topology" "$rounds" "$kilobytes" "$seconds"
+    done <table >out 2>&1
+    [ -s table ] && [ ! -s out ]
+    result $? "p2popt-topologies(7) has the measured costs"
+fi
 
-rows p2popt-compressors.7 "Measured costs" >table
-while read -r spec small_rounds small_kilobytes rounds kilobytes seconds; do
-    costs "p2popt-compressors.7/small-$spec" "$small_rounds" "$small_kilobytes"
-    costs "p2popt-compressors.7/large-$spec" "$rounds" "$kilobytes" "$seconds"
-done <table >out 2>&1
-[ -s table ] && [ ! -s out ]
-result $? "p2popt-compressors(7) has the measured costs"
+if selected p2popt-compressors.7; then
+    rows p2popt-compressors.7 "Measured costs" >table
+    while read -r spec small_rounds small_kilobytes rounds kilobytes seconds; do
+        costs "p2popt-compressors.7/small-$spec" "$small_rounds" "$small_kilobytes"
+        costs "p2popt-compressors.7/large-$spec" "$rounds" "$kilobytes" "$seconds"
+    done <table >out 2>&1
+    [ -s table ] && [ ! -s out ]
+    result $? "p2popt-compressors(7) has the measured costs"
+fi
 
-rows p2popt-cold.7 EXAMPLES >table
-while read -r run _ rounds kilobytes; do costs "p2popt-cold.7/$run" "$rounds" "$kilobytes"; done <table >out 2>&1
-[ -s table ] && [ ! -s out ]
-result $? "p2popt-cold(7) has the measured costs"
+if selected p2popt-cold.7; then
+    rows p2popt-cold.7 EXAMPLES >table
+    while read -r run _ rounds kilobytes; do costs "p2popt-cold.7/$run" "$rounds" "$kilobytes"; done <table >out 2>&1
+    [ -s table ] && [ ! -s out ]
+    result $? "p2popt-cold(7) has the measured costs"
+fi
 
-rows p2popt-compressors.7 "Maximum message size" >table
-while read -r spec usual longest; do
-    p2popt compress --compressor "$spec" --dim 100000 --draws 2 --seconds 0 --json >measured
-    near "$(member bits_lean) * 100000 / 8" "$usual" 1.02
-    near "$(member bytes_longest)" "$longest" 1.000001
-done <table >out 2>&1
-[ -s table ] && [ ! -s out ]
-result $? "p2popt-compressors(7) has the lengths of the messages"
+if selected p2popt-compressors.7; then
+    rows p2popt-compressors.7 "Maximum message size" >table
+    while read -r spec usual longest; do
+        p2popt compress --compressor "$spec" --dim 100000 --draws 2 --seconds 0 --json >measured
+        near "$(member bits_lean) * 100000 / 8" "$usual" 1.02
+        near "$(member bytes_longest)" "$longest" 1.000001
+    done <table >out 2>&1
+    [ -s table ] && [ ! -s out ]
+    result $? "p2popt-compressors(7) has the lengths of the messages"
+fi
 
-{
-    near "$(final bytes identity bytes_per_node) / $(final bytes qinf bytes_per_node)" 2.5 1.2
-    near "$(final bytes identity round)" "$(final bytes qinf round)" 1.3
-    below "$(final exact acold gap)" "$(final exact cold gap) / 100"
-    below "$(final exact cold gap)" "$(final exact dgd gap) / 100"
-    below "$(final robust 1_sign-flip gap)" "$(final robust 1_drift gap)"
-    below "$(final robust 1_drift gap)" "$(final robust 0_drift gap) / 2"
-    near "$(final robust 0_sign-flip objective)" "log(2)" 1.01
-} >out 2>&1
-[ ! -s out ]
-result $? "the experiments of p2popt-tutorial(7) end as its text says"
+if selected p2popt-tutorial.7; then
+    {
+        near "$(final bytes identity bytes_per_node) / $(final bytes qinf bytes_per_node)" 2.5 1.2
+        near "$(final bytes identity round)" "$(final bytes qinf round)" 1.3
+        below "$(final exact acold gap)" "$(final exact cold gap) / 100"
+        below "$(final exact cold gap)" "$(final exact dgd gap) / 100"
+        below "$(final robust 1_sign-flip gap)" "$(final robust 1_drift gap)"
+        below "$(final robust 1_drift gap)" "$(final robust 0_drift gap) / 2"
+        near "$(final robust 0_sign-flip objective)" "log(2)" 1.01
+    } >out 2>&1
+    [ ! -s out ]
+    result $? "the experiments of p2popt-tutorial(7) end as its text says"
+fi
 echo "1..$n"
