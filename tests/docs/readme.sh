@@ -37,7 +37,7 @@ check "the game has its equilibrium" grep -E '^ +2 +0\.16666' output
 check "the attacked model has its accuracy" grep -E '^Accuracy +8[67]' output
 check "its error is certified" grep -E '^Verdict +approximate: the relative excess loss is at most 0.00' output
 check "the plain recursion runs all its rounds" grep -E '^Status +.* after 1000 rounds' output
-# takes_about ROUNDS FILE: the run has converged within a factor of 1.5 of the rounds that the README states.
+# takes_about ROUNDS FILE: the run has converged within a factor of 1.5 of the rounds that the manual states.
 takes_about() {
     awk -v stated="$1" '/^Status +converged/ { print; rounds = $4 } END { exit !(rounds > stated / 1.5 && rounds < stated * 1.5) }' "$2"
 }
