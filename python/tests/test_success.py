@@ -163,6 +163,12 @@ def test_a_failure_has_its_reason(reason):
     assert (verdict.success, verdict.outcome, verdict.reason) == (False, "not converged", reason), verdict.message
 
 
+def test_each_reason_has_an_entry_in_the_manual():
+    section = PAGE.split(".Sh REASONS FOR A FAILURE\n")[1].split("\n.Sh ")[0]
+    names = [text(lib.p2p_reason_name(value)) for value in sorted(ffi.typeof("p2p_reason").elements)]
+    assert re.findall(r"^\.It Cm (.*)$", section, re.M) == names
+
+
 def test_a_node_that_leaves_is_missing_from_the_result():
     def work(swarm, rank):
         x, g = np.zeros(1), np.zeros(1)
