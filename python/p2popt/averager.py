@@ -6,7 +6,7 @@ import logging
 import math
 import os
 import weakref
-from typing import Any, Callable, Collection, Mapping, Sequence
+from typing import Any, Callable, Collection
 
 import numpy as np
 from numpy.typing import ArrayLike, DTypeLike

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Hashable, Iterator
 import numpy as np
 
 from ._arguments import check_arguments
-from ._library import ffi, lib, sized, text
+from ._library import ffi, lib, text
 from .errors import InvalidArgument, check, new
 
 if TYPE_CHECKING:

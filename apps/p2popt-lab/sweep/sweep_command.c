@@ -2,7 +2,6 @@
  * p2popt-lab sweep: runs every combination of the options that were given more than once, and tabulates the results.
  */
 #include "common/job_pool.h"
-#include "common/method_choice.h"
 #include "common/output_file.h"
 #include "common/plugin_arguments.h"
 #include "common/progress.h"

@@ -7,7 +7,6 @@
 
 #include <math.h>
 #include <stdlib.h>
-#include <string.h>
 
 /* The problem and the solution of the node in double precision. */
 typedef struct {

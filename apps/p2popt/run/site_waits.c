@@ -5,7 +5,6 @@
 #include "common/summary_field.h"
 
 #include <math.h>
-#include <stdio.h>
 
 static const double least_shown = 0.01;
 

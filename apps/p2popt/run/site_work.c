@@ -5,7 +5,6 @@
 #include "common/summary_field.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 
 enum { LINES_MAX = 16 };
 

@@ -5,7 +5,6 @@
  * The *machine* is the node's protocol state machine (protocol/machine.h). The public headers document each function.
  */
 #include "core/base/host.h"
-#include "core/base/sized.h"
 #include "core/node/state/health_record.h"
 #include "core/node/stepping.h"
 #include "core/swarm/configuration.h"

@@ -10,7 +10,6 @@
 #include "core/base/sized.h"
 #include "core/base/text.h"
 #include "core/swarm/seats.h"
-#include "core/transport/endpoint.h"
 #include "core/transport/listener.h"
 #include "start/launch/gather.h"
 #include "start/launch/launcher.h"

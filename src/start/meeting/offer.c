@@ -6,7 +6,6 @@
 #include "core/base/spec.h"
 #include "core/base/text.h"
 #include "core/swarm/configuration.h"
-#include "core/swarm/peer_record_text.h"
 #include "core/swarm/site_graph.h"
 #include "tables/data/formats/lines.h"
 #include "tables/data/origin.h"

@@ -8,7 +8,6 @@
 #include "core/base/fail.h"
 #include "core/base/option_value.h"
 #include "core/base/text.h"
-#include "tables/data/table/cells.h"
 
 enum { SPEC_SIZE = 2 * P2P_TEXT_MAX };
 

@@ -7,7 +7,6 @@
 #include "core/problem/evaluation.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 /* The model reports x_k / spread. Intercepts are free, and so are reference levels, whose coefficient is always 0. */
 static void

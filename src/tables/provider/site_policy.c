@@ -2,7 +2,6 @@
 #include "core/swarm/node_config.h"
 #include "tables/privacy/disclosure.h"
 #include "tables/privacy/site_consent.h"
-#include "tables/problems/built_in.h"
 #include "tables/provider/table_provider.h"
 
 #include <stdio.h>

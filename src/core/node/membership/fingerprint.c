@@ -5,7 +5,6 @@
 #include "core/node/membership/fingerprint.h"
 
 #include "core/base/crc32.h"
-#include "core/base/fail.h"
 #include "core/base/fnv.h"
 #include "core/base/option_value.h"
 #include "core/base/spec.h"

@@ -6,7 +6,6 @@
 #include "core/node/membership/peer_record_exchange.h"
 
 #include "core/base/cursor.h"
-#include "core/base/fail.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -19,7 +19,6 @@
 #include "core/problem/evaluation.h"
 
 #include <math.h>
-#include <p2popt/internal/problem_details.h>
 #include <string.h>
 
 enum { AT_START, AT_MEAN, QUESTIONS = AT_MEAN + P2PI_SLOPE_DRAWS };
