@@ -53,6 +53,8 @@ double p2pi_problem_row_entries(const p2p_problem *self);
 p2p_status p2pi_problem_draw(p2p_problem *self, uint32_t round, size_t n, double low, double high, double **out);
 /** 0.1 times normal numbers of the seed, the same at all nodes. */
 void p2pi_problem_small_start(p2p_problem *self, double *x);
+/** Store a copy of the text as the problem's notice. P2P_ENOMEM. */
+p2p_status p2pi_problem_set_notice(p2p_problem *self, const char *text);
 
 /**
  * The samples' classes as 0 .. *count - 1, for members with data.

@@ -33,8 +33,8 @@ p2pi_problem_small_start(p2p_problem *self, double *x)
         x[i] *= standard_deviation;
 }
 
-static p2p_status
-keep_notice(p2p_problem *self, const char *text)
+p2p_status
+p2pi_problem_set_notice(p2p_problem *self, const char *text)
 {
     return (self->notice = p2pi_arena_text(self->arena, text)) != NULL ? P2P_OK : P2P_ENOMEM;
 }
@@ -58,7 +58,7 @@ p2pi_problem_classes(p2p_problem *self, int64_t requested, size_t *count, const 
     if (shift != -1)
         return P2P_OK;
     snprintf(notice, sizeof notice, "labels 1 to %zu are taken as classes 0 to %zu", *count, *count - 1);
-    return keep_notice(self, notice);
+    return p2pi_problem_set_notice(self, notice);
 }
 
 /* A label as the file has it. */
@@ -126,7 +126,7 @@ announce_positive_class(p2p_problem *self, const p2p_text *positive, const p2p_t
     snprintf(notice, sizeof notice,
              "the positive class is \"%.64s\"; the problem option positive=%.64s selects the other one", positive->s,
              negative->s);
-    return keep_notice(self, notice);
+    return p2pi_problem_set_notice(self, notice);
 }
 
 /* Find the map label * scale + shift that takes the positive class to +1, and the other one to -1. */

@@ -192,12 +192,6 @@ name_entries(p2p_problem *self, size_t cols)
     return P2P_OK;
 }
 
-static p2p_status
-set_notice(p2p_problem *self, const char *text)
-{
-    return (self->notice = p2pi_arena_text(self->arena, text)) != NULL ? P2P_OK : P2P_ENOMEM;
-}
-
 /* ---- matrix-game */
 
 static p2p_status
@@ -246,7 +240,7 @@ read_payoffs(p2p_problem *self)
                         s->rows, s->own.cols);
     snprintf(notice, sizeof notice, "the file has the payoffs of the row player, for %zu rows and %zu columns",
              s->rows, s->own.cols);
-    return set_notice(self, notice);
+    return p2pi_problem_set_notice(self, notice);
 }
 
 static p2p_status
@@ -320,7 +314,7 @@ affine_game_open(p2p_problem *self)
     P2P_TRY(read_matrix(self, dim, self->data->own || self->data->total > dim));
     P2P_TRY(add_players(self, s->param.players.s, dim));
     P2P_TRY(name_entries(self, dim));
-    P2P_TRY(set_notice(self, notice));
+    P2P_TRY(p2pi_problem_set_notice(self, notice));
     return p2pi_problem_set(self, s->param.set.s);
 }
 
