@@ -1,4 +1,4 @@
-"""The table of advice in p2popt-compressors(7): the fastest compressor for each model size and link rate.
+"""The basis of the advice in p2popt-compressors(7): the fastest compressor for each model size and link rate.
 
 Usage: compressor_advice.py P2POPT [--cache FILE] [--complete] [--quick]
 
