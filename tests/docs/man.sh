@@ -171,6 +171,16 @@ costs() { # RUN ROUNDS KB [SECONDS]: the run has converged at this cost
     [ $# = 3 ] || near "$(member seconds)" "$4" 1.3
 }
 
+if selected p2popt-sgd.7; then
+    {
+        tail -n 1 p2popt-sgd.7/parts-model/run.jsonl >measured && below 0.97 "$(member validation_accuracy)"
+        paste -d, p2popt-sgd.7/new.csv p2popt-sgd.7/predictions.csv >measured
+        below 485 "$(awk -F, '$3 == $4' measured | wc -l)"
+    } >out 2>&1
+    [ ! -s out ]
+    result $? "the network of p2popt-sgd(7) classifies 97 % of the held-out rows and of the new ones"
+fi
+
 if selected p2popt-topologies.7; then
     rows p2popt-topologies.7 "Measured costs" >table
     while read -r topology _ gap rounds kilobytes seconds; do
