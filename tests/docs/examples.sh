@@ -130,13 +130,8 @@ thermometer() { # RANK TEMPERATURE
     "$BUILDDIR/thermometer" sensors/swarm.yaml $1 sensors/node-$1.cert_secret temperature-$1 >average-$1 &
 }
 # shows RANK AVERAGE: wait until the node's output has settled, with this value in its last five lines.
-shows() {
-    for _ in $(seq 600); do
-        [ "$(tail -n 5 average-$1 | grep -cx "$2")" = 5 ] && return
-        sleep 0.1
-    done
-    return 1
-}
+shows() { wait_for 60 has_settled "$@"; }
+has_settled() { [ "$(tail -n 5 average-$1 | grep -cx "$2")" = 5 ]; }
 averages_follow_the_sensors() {
     shows 0 21.00 || return 1 # (18 + 20 + 25) / 3
 

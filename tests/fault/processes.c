@@ -4,6 +4,7 @@
  */
 #include "processes.h"
 
+#include "core/base/clock.h"
 #include "core/base/fail.h"
 #include "core/node/drive.h"
 #include "core/node/protocol/components.h"
@@ -161,9 +162,10 @@ static int
 count_leaks(int before)
 {
     const struct timespec moment = { 0, 10000000 };
-    int leaked = 0;
+    const double deadline = p2pi_clock() + 2;
+    int leaked;
 
-    for (int tries = 0; tries < 200 && (leaked = count_holdings() - before) > 0; tries++)
+    while ((leaked = count_holdings() - before) > 0 && p2pi_clock() < deadline)
         nanosleep(&moment, NULL);
     return leaked;
 }

@@ -48,13 +48,13 @@ track() {
 # pid_of NAME: print $pidNAME.
 pid_of() { printenv "pid$1"; }
 
-# wait_for SECONDS COMMAND...: repeat the command until it succeeds, and fail if the time runs out.
+# wait_for SECONDS COMMAND...: repeat the command until it succeeds, and fail if the time runs out. The clock is read
+# before each attempt, so that a script that was suspended past the deadline still gets a last attempt.
 wait_for() {
-    tries=$(($1 * 10))
+    wait_deadline=$(($(date +%s) + $1))
     shift
-    while ! "$@" >/dev/null 2>&1; do
-        tries=$((tries - 1))
-        [ "$tries" -gt 0 ] || return 1
+    while wait_now=$(date +%s) && ! "$@" >/dev/null 2>&1; do
+        [ "$wait_now" -lt "$wait_deadline" ] || return 1
         sleep 0.1
     done
 }
