@@ -182,14 +182,29 @@ START_TEST(tables_are_complete)
 
         ck_assert_int_eq(m->open != NULL, m->scheme != NULL);
         ck_assert_msg(roles == 1, "%s has %d roles", m->entry.name, roles);
-        for (size_t j = 0; j < i; j++) {
-            const char *before = p2pi_compressor_entry(j)->name;
+        for (size_t j = 0; j < i; j++)
+            ck_assert_str_ne(m->entry.name, p2pi_compressor_entry(j)->name);
+    }
+}
+END_TEST
 
-            ck_assert_str_ne(m->entry.name, before);
-            /* powersgd+ sends frames of powersgd. */
-            ck_assert_msg(m->family == 0 || m->family != p2pi_compressor_member(j)->family ||
-                              strncmp(m->entry.name, before, strlen(before)) == 0,
-                          "%s", m->entry.name);
+/*
+ * A frame names its compressor by the number `family`, so two compressors with one number would accept each other's
+ * frames. Only a wrapper that sends the frames of its operand has the number 0.
+ */
+START_TEST(wire_identifiers_are_unique)
+{
+    const char *owner[UINT8_MAX + 1] = { [UINT8_MAX] = "custom compressors" };
+
+    for (size_t i = 0; p2pi_compressor_entry(i) != NULL; i++) {
+        const p2pi_compressor_vt *m = p2pi_compressor_member(i);
+
+        if (m->family == 0) {
+            ck_assert_msg(m->operands > 0, "%s has no family number", m->entry.name);
+        } else if (strcmp(m->entry.name, "powersgd+") != 0) { /* it sends the frames of powersgd */
+            ck_assert_msg(owner[m->family] == NULL, "%s and %s both have the family number %d", owner[m->family],
+                          m->entry.name, m->family);
+            owner[m->family] = m->entry.name;
         }
     }
 }
@@ -208,6 +223,7 @@ compressor_specs_suite(void)
     tcase_add_test(tc, long_specs_are_refused);
     tcase_add_test(tc, keys_of_schemes_and_parts_differ);
     tcase_add_test(tc, tables_are_complete);
+    tcase_add_test(tc, wire_identifiers_are_unique);
     suite_add_tcase(suite, tc);
     return suite;
 }
