@@ -1,6 +1,7 @@
 /*
- * Seeds for the targets of fuzz_compress.c: compressor_seeds FOLDER writes FOLDER/COMPRESSOR/SPEC, messages of every
- * spec that begins with the compressor. The files are in tests/fuzz/corpus/compress.
+ * Seeds for the targets of fuzz_compress.c. `compressor_seeds FOLDER NAME` writes the messages of every spec that
+ * begins with the compressor NAME to FOLDER/NAME, and changes no other folder. The corpus is in
+ * tests/fuzz/corpus/compress.
  */
 #include "compressor_specs.h"
 
@@ -116,16 +117,22 @@ write_seed(const char *folder, const char *spec, uint8_t form, const char *suffi
 int
 main(int argc, char **argv)
 {
-    demand(argc == 2, "expected a folder");
+    char folder[512];
+    size_t specs = 0;
+
+    demand(argc == 3, "expected a folder and the name of a compressor");
+    snprintf(folder, sizeof folder, "%s/%s", argv[1], argv[2]);
     for (size_t i = 0; compressor_spec_at(i) != NULL; i++) {
         const char *spec = compressor_spec_at(i);
-        char folder[512];
 
-        snprintf(folder, sizeof folder, "%s/%.*s", argv[1], (int)compressor_spec_name(spec), spec);
+        if (compressor_spec_name(spec) != strlen(argv[2]) || strncmp(spec, argv[2], strlen(argv[2])) != 0)
+            continue;
+        specs++;
         mkdir(folder, 0777);
         write_seed(folder, spec, LEAN_F32, "", write_message);
         write_seed(folder, spec, FRAME_F64, ".frame", write_frame);
         write_seed(folder, spec, STAGES_F64, ".stages", write_stages);
     }
+    demand(specs > 0, "no compressor has this name");
     return 0;
 }

@@ -42,8 +42,9 @@ fuzz_compress_CPPFLAGS = $(fuzz_cppflags) -I$(top_srcdir)/tests/contract -DFUZZ_
 fuzz_compress_LDFLAGS = $(fuzz_ldflags)
 fuzz_compress_LDADD = $(internal_ldadd)
 
-# Writes corpus/compress.
-EXTRA_PROGRAMS += compressor_seeds
+# Writes one folder of corpus/compress.
+check_PROGRAMS += compressor_seeds
+tests/tools/seeds.log: compressor_seeds$(EXEEXT)
 compressor_seeds_SOURCES = %D%/compressor_seeds.c tests/contract/compressor_specs.c tests/contract/compressor_specs.h
 compressor_seeds_CPPFLAGS = $(fuzz_cppflags) -I$(top_srcdir)/tests/contract
 compressor_seeds_LDADD = $(internal_ldadd)
