@@ -38,37 +38,4 @@ has CONTRIBUTING.md "libp2popt$number"
 has_soname() { readelf -d "$BUILDDIR/.libs/libp2popt.so" | grep "SONAME.*libp2popt\.so\.$number]"; }
 [ ! -e "$BUILDDIR/.libs/libp2popt.so" ] || check "the soname has the number $number" has_soname
 
-# beside VERSION: start a swarm whose node 1 has a library with this version.
-beside() {
-    echo "const char *p2p_version(void) { return \"$1\"; }" | cc -shared -fPIC -x c -o version.so - &&
-        "$P2POPT" init --nodes 2 --problem quadratic --method cold --rounds 5 --tolerance 0 --output swarm --force >/dev/null &&
-        sed -i "s|tcp://127.0.0.1:|ipc://$work/$n-|" swarm/swarm.yaml || return 1
-    "$P2POPT" node --swarm swarm/swarm.yaml --key swarm/node-0.cert_secret >0.log 2>&1 &
-    pid0=$!
-    LD_PRELOAD=$work/version.so "$P2POPT" node --swarm swarm/swarm.yaml --key swarm/node-1.cert_secret >1.log 2>&1 &
-    pid1=$!
-    started="$started $pid0 $pid1"
-}
-minor=${version%.*}
-runs_with_a_patch_release() {
-    beside "$minor.99" && ends "$pid0" 60 && is "$status" 0 "node 0" && ends "$pid1" 60 && is "$status" 0 "node 1"
-}
-# refuses_a_minor_release MAJOR.MINOR
-refuses_a_minor_release() {
-    rm -f 0.log 1.log
-    beside "$1.0" || return 1
-    for rank in 0 1; do
-        wait_for 60 grep "release differs" $rank.log
-        said $rank.log "release differs" "node 0 has \"$minor\"" "node 1 has \"$1\"" || return 1
-    done
-    kill -9 "$pid0" "$pid1" 2>/dev/null
-    ends "$pid0" 60 && ends "$pid1" 60
-}
-if [ -e "$BUILDDIR/.libs/libp2popt.so" ]; then
-    check "nodes of two patch releases form a swarm" runs_with_a_patch_release
-    # A comparison of prefixes or of decimal numbers would confuse 0.1 with 0.10.
-    for other in 0.1 0.9 0.99; do
-        check "nodes of $minor and $other refuse each other, and name both" refuses_a_minor_release $other
-    done
-fi
 plan

@@ -86,7 +86,7 @@ START_TEST(another_release_is_named_whatever_follows)
     ck_ok(p2pi_hello_add(&theirs, "release", "99.1"));
     theirs.bytes[0] = 200;
     theirs.len += 3;
-    ck_fails(compare_bytes(&ours, no_names, &theirs), P2P_EREFUSED, "node 5 has \"99.1\"; install the same release");
+    ck_fails(compare_bytes(&ours, no_names, &theirs), P2P_EREFUSED, "node 5 has \"99.1\"; install the same minor");
 }
 END_TEST
 
