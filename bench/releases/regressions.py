@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Compares two builds by the rounds, traffic, peak memory and CPU time of a few large runs or, with --battery, by the
 outcome, error, rounds, gradients and traffic on many small problems; see bench/README.md.
+"Earlier releases" in CONTRIBUTING.md shows how to build an old release.
 
 Exits with status 1 if a run fails or a regression is marked.
 """
