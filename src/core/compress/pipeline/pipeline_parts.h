@@ -54,51 +54,82 @@ typedef struct p2pi_sparsifier_vt {
     size_t (*pick)(p2pi_sparsifier *self, p2p_view x, uint32_t *index);
 } p2pi_sparsifier_vt;
 
-/* ---- quantisers */
+/* ---- quantisers
+ *
+ * A quantiser represents k real values by a few real *scales*, such as their norm, and by one small unsigned integer,
+ * the *symbol*, for each value. It never sees the bytes of a message: the pipeline chooses a lossless code for the
+ * symbols, and validates what it receives. threelc.c is a short example, and qsgd.c adds blocks and random rounding.
+ *
+ * Most quantisers need only four functions:
+ *
+ *     once       open        describes the quantiser, at least by `largest`, `scales`, `norm` and `constants`
+ *     sender     measure     computes scale[] from all values, or just from `norm_found`
+ *                quantise    maps a chunk of values to symbols
+ *     receiver   dequantise  maps a chunk of symbols back to values
+ *
+ * The values are finite. The receiver does not call measure, so dequantise may use only the options, `env`, scale[]
+ * and param_value[]. It must give finite values for any scales and symbols that pass validation, because a peer can
+ * send those. The sender also calls it, to recognise a message that decodes to zero.
+ *
+ * A quantiser may also have integer *parameters*, such as its number of levels. A frame lists all of them, so that
+ * the receiver can detect a different configuration, whereas a lean message has only those that depend on the data.
+ * A *zigzag* symbol stands for a signed integer: 0, 1, 2, 3, 4 mean 0, -1, 1, -2, 2.
+ */
 
 enum { P2PI_PARAMS_MAX = 4 };
 
-/** An opened quantiser. open fills the members after env. */
+/** An opened quantiser. Members that `open` does not set are 0, unless a default is given. */
 typedef struct {
+    /* The pipeline sets these before it calls open. */
     const struct p2pi_quantiser_vt *vt;
-    const void *param;
-    p2p_vector_shape shape; /* dim: the most values it is given */
-    unsigned comp;
-    p2pi_arena *arena;
+    const void *param;              /* the parsed options */
+    p2p_vector_shape shape;         /* dim is the maximum number of values in a message */
+    unsigned comp;                  /* the number of this part's random stream */
+    p2pi_arena *arena;              /* for any arrays that open allocates */
     const p2p_message_context *env; /* of the current message */
     const char *name;               /* for errors */
-    size_t scales;                  /* their number, if it does not depend on the number of values */
-    double *scale;                  /* of the current message; the pipeline provides the memory */
-    /* A message is refused if a scale can decode to an infinite entry. The largest magnitude follows from one of: */
-    uint32_t levels; /* if not 0, a value is its zigzag code times scale / levels */
+
+    size_t scales; /* set by open: their number, if it does not depend on the number of values */
+    double *scale; /* set by measure, or from the received message; the pipeline allocates it after open */
+
+    /* Set by open, so that the pipeline can refuse a scale that would decode to an infinite value. */
+    uint32_t levels; /* if not 0, a value is its signed integer times scale / levels */
     double reach;    /* otherwise, the largest magnitude for scale 1; default 1 */
-    /* Papers count the bits of the scales, and: */
-    double param_bits;
-    double symbol_bits; /* for each symbol; 0: the bit length of the largest */
-    bool zero_is_free;  /* they count only the scales of a zero vector */
-    unsigned dither;    /* random bits of a dither */
-    size_t params;      /* numbers that describe it in a frame */
-    size_t sent_params; /* of these, the last ones, which follow the data and travel in every message */
-    uint32_t param_value[P2PI_PARAMS_MAX];
-    bool signed_codes; /* symbols are zigzag, so symbol 0 decodes to 0 */
-    uint32_t largest;  /* symbol */
-    uint32_t highest;  /* symbol of what was measured, or above it: the largest, where measure does not set it */
-    bool needs_scale;  /* uses env->scale */
-    bool signed_scales;
-    bool plain_symbols; /* symbols depend on neither scales nor parameters that follow the data */
-    p2pi_real real;     /* of its scales */
-    p2pi_norm norm;     /* of all values, that measure starts from */
-    double norm_found;  /* and what it is */
-    p2pi_code code;
-    p2p_compressor_constants constants;
-    void *work;
+
+    /* Set by open, for the nominal size, which counts the scales and these bits as papers do. */
+    double param_bits;  /* for all parameters together */
+    double symbol_bits; /* for each symbol; 0 means the bit length of `largest` */
+    bool zero_is_free;  /* only the scales of a zero vector count */
+
+    unsigned dither;    /* random bits per value for stochastic rounding, from the option dither */
+    size_t params;      /* set by open: the number of parameters */
+    size_t sent_params; /* set by open: how many of them, at the end, depend on the data and are in every message */
+    uint32_t param_value[P2PI_PARAMS_MAX]; /* set by open, or by measure for those that depend on the data */
+
+    bool signed_codes;  /* set by open: symbols are zigzag, so a message may omit those that are 0 */
+    uint32_t largest;   /* set by open: the largest valid symbol */
+    uint32_t highest;   /* `largest`, unless measure sets a tighter bound on the symbols of each message */
+    bool needs_scale;   /* set by open: it uses env->scale, which the pipeline then validates */
+    bool signed_scales; /* set by open: a negative scale is valid */
+    bool plain_symbols; /* set by open: quantise needs nothing from measure, so it may be called first */
+    p2pi_real real;     /* the wire format of the scales, from the option vt */
+    p2pi_norm norm;     /* set by open: the norm of all values that measure needs, if any */
+    double norm_found;  /* its value, which the pipeline computes before it calls measure */
+    p2pi_code code;     /* the lossless code, from the option code; open may replace P2PI_CODE_AUTO */
+    p2p_compressor_constants constants; /* set by open, usually with p2pi_unbiased or p2pi_contractive */
+    void *work;                         /* private zeroed memory, of the size `work` in p2pi_compressor_vt */
 } p2pi_quantiser;
 
+/** open, quantise and either dequantise or restore are required. The other functions may be NULL. */
 typedef struct p2pi_quantiser_vt {
+    /** Validate the options and describe the quantiser in *self. */
     p2p_status (*open)(p2pi_quantiser *self);
-    /** Number of scales for k values, k = 0 only for nominal bits; NULL: self->scales. */
+    /** The number of scales for k values, if it is not self->scales. k is 0 only for the nominal size. */
     size_t (*scales)(const p2pi_quantiser *self, size_t k);
-    /** Number of symbols for k values; NULL: one each. Others restore, and get no y to quantise, but its dim. */
+    /**
+     * The number of symbols for k values, if it is not k, as in the vector quantiser spherical.c. Such a quantiser
+     * must provide restore, and keep what it needs from measure, because quantise then gets a y without data.
+     */
     size_t (*symbols)(const p2pi_quantiser *self, size_t k);
     /**
      * Called instead of computing a norm: scans all entries of the y that measure receives next, which may contain
@@ -106,36 +137,36 @@ typedef struct p2pi_quantiser_vt {
      */
     int (*inspect)(p2pi_quantiser *self, p2p_view y);
     /**
-     * Scales of y, rounded to their wire format (infinite if they do not fit it), and parameters that follow the
-     * data. NULL: y is not looked at.
+     * Set the scales, and any parameters that depend on the data, from all values y. Round each scale to its wire
+     * format with p2pi_real_near or p2pi_real_up, so that both ends use the same number. If that makes it infinite,
+     * the pipeline reports the overflow.
      */
     void (*measure)(p2pi_quantiser *self, p2p_view y);
     /**
-     * Symbols of the entries at .. at + y.dim - 1 of what was measured: at most P2PI_CHUNK of them, `at` a multiple
-     * of that. Called once or more for each part, in any order, so what is random is a function of `at`.
+     * Write the symbols of the chunk y, which begins at index `at` of the measured values. A chunk has at most
+     * P2PI_CHUNK values, and `at` is a multiple of that. Chunks come in any order and may be repeated, so random
+     * numbers must depend only on the index, as those of p2pi_quantiser_dithers do.
      */
     void (*quantise)(p2pi_quantiser *self, size_t at, p2p_view y, uint32_t *symbol);
-    /** quantise for symbols as bytes, where none is above 255. NULL: there is no quicker way. */
+    /** A faster form of quantise with the same result, which is used if no symbol exceeds 255. */
     void (*quantise_bytes)(p2pi_quantiser *self, size_t at, p2p_view y, uint8_t *symbol);
-    /** Whether the parameters of a message that follow the data are possible, and with them which symbols. NULL: yes.
-     */
+    /** Return whether the received param_value[] are valid. It may lower *largest for this message; see cnat.c. */
     bool (*accept)(const p2pi_quantiser *self, uint32_t *largest);
-    /** Index of the first of n symbols that no value has; n if there is none. NULL: all up to the largest have one.
-     */
+    /** If some symbols up to `largest` are invalid, as in fp.c: the index of the first such symbol, or else n. */
     size_t (*first_bad)(const p2pi_quantiser *self, const uint32_t *symbol, size_t n);
-    /** y = values at .. at + y.dim - 1 of k. symbol is that of value `at`. */
+    /** Decode the chunk that begins at index `at` into y, so that symbol[i] gives y[i]. */
     void (*dequantise)(const p2pi_quantiser *self, const uint32_t *symbol, size_t at, p2p_vec y);
     /**
-     * Shortcuts between entries and packed symbols, for a chunk. They may be NULL. They return 0
-     * if they do not support the configuration or the width.
+     * Fast paths for a chunk whose symbols are packed into fields of a fixed width. pack quantises straight into the
+     * fields, and give decodes them straight into the target. Either may return false to select the general path.
      */
     bool (*pack)(const p2pi_quantiser *self, p2p_view y, uint8_t *fields);
     bool (*give)(const p2pi_quantiser *self, const p2pi_fields *fields, const p2pi_target *t);
-    /** Instead of dequantise, where symbols are not one each: all k values, in memory of the quantiser. */
+    /** Replaces dequantise if chunks cannot be decoded separately. Returns all k values, in the quantiser's memory. */
     p2p_view (*restore)(p2pi_quantiser *self, const uint32_t *symbol, size_t k);
     /**
-     * Additive quantisers: a value is offset + step symbol, so that sums of symbols decode to sums; signed codes
-     * count from the least code. NULL: others.
+     * Only for P2P_COMPRESSOR_ADDITIVE, whose symbols an all-reduce can sum: a value is offset + step * symbol.
+     * Zigzag symbols are first renumbered in ascending order of their values, starting from 0.
      */
     void (*affine)(const p2pi_quantiser *self, double *offset, double *step);
 } p2pi_quantiser_vt;
