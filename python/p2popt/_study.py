@@ -63,17 +63,17 @@ class Study:
 
     def _trial(self, settings: dict[str, Any], seed: int) -> Trial:
         settings = settings_of_seed(settings, seed)
-        transport, byzantine = settings.pop("transport", "sim"), settings.pop("byzantine", None)
+        transport, attack = settings.pop("transport", "sim"), settings.pop("attack", None)
         start = settings.pop("start", None)
         swarm = Swarm(**settings)
-        flags, key = byzantine_flags(byzantine, len(swarm)), (seed, byzantine, swarm["max-byzantine"])
+        flags, key = byzantine_flags(attack, len(swarm)), (seed, attack, swarm["max-byzantine"])
         if key not in self._objectives:
             if len(self._objectives) >= 2 * self._budget["tuning_seeds"]:  # each one has a copy of the data
                 del self._objectives[next(iter(self._objectives))]
             self._objectives[key] = objective_of(self._X, self._y, swarm, flags)
             optimum_of(self._objectives[key])
         objective = self._objectives[key]
-        return Trial(swarm, objective, transport, byzantine, flags, start_model(start, self._X, objective))
+        return Trial(swarm, objective, transport, attack, flags, start_model(start, self._X, objective))
 
     def _score(self, contestant: Contestant, asked: Any, measure: Measure | None, **changes: Any) -> Trial | None:
         """Run and score a p2p_trial. Return None if the library rejects a value that the tuner generated."""

@@ -22,15 +22,15 @@ class SwarmRun:
     ON_LOG = log_callback
 
     def __init__(
-        self, swarm: Swarm, objective: Any, transport: str, byzantine: str | None, is_byzantine: Any, start: Any
+        self, swarm: Swarm, objective: Any, transport: str, attack: str | None, is_byzantine: Any, start: Any
     ) -> None:
-        self._swarm, self._objective, self.is_byzantine, self.attack = swarm, objective, is_byzantine, byzantine
+        self._swarm, self._objective, self.is_byzantine, self.attack = swarm, objective, is_byzantine, attack
         self._stop, self._error = ffi.new("int *"), None
         self.rows: list[dict[str, float]] = []
         self.x = np.zeros(lib.p2p_objective_dim(objective))
-        stoppable(lambda: self._run(transport, byzantine, start), self._stop)
+        stoppable(lambda: self._run(transport, attack, start), self._stop)
 
-    def _run(self, transport: str, byzantine: str | None, start: Any) -> None:
+    def _run(self, transport: str, attack: str | None, start: Any) -> None:
         on_round = ffi.callback("void(void *, p2p_round_figures *)", self._add_row, onerror=self._fail)
         on_report = ffi.callback("p2p_detailed_report_fn", self._report, onerror=self._fail)
         problem_of = ffi.callback("p2p_status(void *, size_t, p2p_problem **)", self._problem_of, onerror=self._fail)
@@ -38,10 +38,10 @@ class SwarmRun:
         watch.objective, watch.ignored, watch.start = self._objective, self.is_byzantine, start
         watch.quality = "accuracy" in self.FIELDS
         self._monitor = new("p2p_monitor", lib.p2p_monitor_new, watch)
-        attack = ffi.new("char[]", byzantine.encode()) if byzantine else ffi.NULL
+        spec = ffi.new("char[]", attack.encode()) if attack else ffi.NULL
         table = sized("p2p_data_config", initial_model=start)
         config = sized("p2p_node_config", swarm=self._swarm.handle, data=table, on_log=self.ON_LOG)
-        details = ffi.new("p2p_node_details *", {"byzantine": attack, "on_report": on_report})
+        details = ffi.new("p2p_node_details *", {"byzantine": spec, "on_report": on_report})
         status = lib.p2p_swarm_run_detailed(config, details, transport.encode(), problem_of, self._stop)
         if self._error is not None:
             raise self._error

@@ -210,7 +210,7 @@ def _log_notices(standings: dict[str, ComparisonRow]) -> None:
 
 def _contestant(label: str | None, entry: Entry, common: dict[str, Any]) -> Contestant:
     own = dict(entry) if isinstance(entry, Mapping) else {"method": entry}
-    if "method" not in own or not own.keys().isdisjoint({"nodes", "rounds", "seed", "byzantine", *PROBLEM_SETTINGS}):
+    if "method" not in own or not own.keys().isdisjoint({"nodes", "rounds", "seed", "attack", *PROBLEM_SETTINGS}):
         raise InvalidArgument(
             f"methods has {entry!r}: expected a 'method' entry and no settings that define the problem"
         )
@@ -278,7 +278,7 @@ def compare(
             the largest number of numeric grids in any method.
         tuning_seeds, seeds: number of seeds for tuning and for evaluation (at least 2).
         seed: selects the set of seeds.
-        settings: `transport`, `byzantine`, `start` and swarm settings for all methods, as for `fit`.
+        settings: `transport`, `attack`, `start` and swarm settings for all methods, as for `fit`.
 
     Raises:
         InvalidArgument, NotSupported: as for `fit`, or a grid or the measure is invalid. A run that diverges

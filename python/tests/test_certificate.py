@@ -100,7 +100,7 @@ def test_the_bound_of_least_squares_is_the_largest_error_of_a_set(columns):
 )
 def test_the_bound_holds_if_an_attacker_hides_in_its_post(problem, model, slack):
     X, y = table("is_logistic" in model)
-    result = fit(X, y, problem, byzantine="sign-flip+false-post@2")
+    result = fit(X, y, problem, attack="sign-flip+false-post@2")
     honest = [site for site in result.verdict.diagnostics.ranks("included", "omitted") if site != 2]
     assert result.verdict.measure == "excess-loss-bound"
     assert 1 <= result.verdict.optimality / error(X, y, result.x, honest, **model) < slack
@@ -137,7 +137,7 @@ def test_outliers_do_not_spoil_the_constant_of_huber():
 
 @pytest.mark.parametrize("kind", ["object", "split", "silent"])
 def test_an_attacker_cannot_withhold_the_confirmation_of_a_logistic_bound(kind):
-    verdict = fit(*table(True), "logistic", byzantine=f"false-post:kind={kind}@0").verdict
+    verdict = fit(*table(True), "logistic", attack=f"false-post:kind={kind}@0").verdict
     assert verdict.diagnostics.certificate == "valid"
     assert verdict.diagnostics.ranks("included", "omitted")[-4:] == (1, 2, 3, 4)
 
@@ -158,7 +158,7 @@ def test_a_call_warns_if_the_error_bound_omits_an_unnamed_site():
     X, y = table(False)
     y[SITE == 3] += 100
     with pytest.warns(RuntimeWarning) as caught:
-        unnamed, named = fit(X, y, "least-squares").verdict, fit(X, y, "least-squares", byzantine="stop@3").verdict
+        unnamed, named = fit(X, y, "least-squares").verdict, fit(X, y, "least-squares", attack="stop@3").verdict
     assert sum("the result excludes site 3" in str(warning.message) for warning in caught) == 1
     assert (unnamed.outcome, unnamed.diagnostics.certificate, unnamed.diagnostics.ranks("included", "omitted")) == (
         "approximate",

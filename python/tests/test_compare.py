@@ -27,7 +27,6 @@ def tool(folder, methods, **options):
     rows = (" ".join(f"{j}:{float(value)!r}" for j, value in enumerate(row, 1)) for row in X)
     (folder / "rows.svm").write_text("".join(f"{int(label)} {row}\n" for label, row in zip(Y, rows)))
     options = {"data": folder / "rows.svm", "problem": PROBLEM, **BUDGET, **options}
-    options = {"attack" if key == "byzantine" else key: value for key, value in options.items()}
     words = [f"--{key.replace('_', '-')}={value}" for key, value in options.items()]
     for label, entry in methods.items():
         words += [*(f"--{key}={value}" for key, value in entry.items()), f"--as={label}"]
@@ -40,7 +39,7 @@ def tool(folder, methods, **options):
     [
         dict(shard="dirichlet", seed=3),
         dict(shard="shuffled:validation=20%", batch=5),
-        dict(shard="by-label", measure="objective tail", byzantine="sign-flip@1", tuning_seeds=1),
+        dict(shard="by-label", measure="objective tail", attack="sign-flip@1", tuning_seeds=1),
         dict(measure="round when bytes_per_node >= 1kB", tuning_seeds=1, candidates=2),
         dict(measure="objective when bits_per_node >= 5000", tuning_seeds=1, candidates=2),
     ],

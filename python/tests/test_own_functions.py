@@ -116,7 +116,7 @@ def test_an_invalid_message_counts_against_its_sender():
     with pytest.raises(p2popt.ProtocolError, match="IndexError"):
         p2popt.Compressor("py-topk:k=1", 5).decompress(b"\xff" + bytes(8))
     fit = solve(
-        "robust-choco:step=0.3", compressor=TopK, topology="complete", max_byzantine=1, byzantine="garbage-bytes@1"
+        "robust-choco:step=0.3", compressor=TopK, topology="complete", max_byzantine=1, attack="garbage-bytes@1"
     )
     assert fit.objective < 0.6
 
@@ -128,7 +128,7 @@ def test_an_attack_that_overflows_a_short_format_ends_only_the_attacker(attack):
         encode=lambda self, x, random: x.astype("<f2").tobytes(),
         decode=lambda self, message, random: np.frombuffer(message, "<f2"),
     )
-    settings = dict(topology="star", shard="iid", aggregator="median", byzantine=attack)
+    settings = dict(topology="star", shard="iid", aggregator="median", attack=attack)
     assert solve("py-heavy-ball", compressor=half, **settings).gap < 0.05
 
 
@@ -169,7 +169,7 @@ def test_an_exception_of_a_compressor_is_no_attack(method):
 @pytest.mark.filterwarnings("ignore:the aggregator almost entirely excluded")
 @pytest.mark.parametrize("attack", ["sign-flip:scale=5@2", "alie@2"])
 def test_an_aggregator_has_the_iterates_of_the_built_in_one(method, topology, attack):
-    settings = dict(topology=topology, byzantine=attack, shard="iid", compressor="identity")
+    settings = dict(topology=topology, attack=attack, shard="iid", compressor="identity")
     mine = solve(method, aggregator="nnm|py-trimmed:f=1", **settings)
     assert_equal_runs(mine, solve(method, aggregator="nnm|trimmed-mean:f=1", **settings))
 

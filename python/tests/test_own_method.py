@@ -101,7 +101,7 @@ def application(swarm, rank=None, **arguments):
         dict(compressor="scaled(randk:k=5)", batch=4),
         dict(compressor="qinf:bits=3", problem="lasso:lambda=0.02"),
         dict(compressor="qinf:bits=3", transport="inproc"),
-        dict(topology="complete", aggregator="trimmed-mean:f=1", byzantine="sign-flip@2", compressor="qinf:bits=3"),
+        dict(topology="complete", aggregator="trimmed-mean:f=1", attack="sign-flip@2", compressor="qinf:bits=3"),
     ],
     ids=str,
 )
@@ -144,7 +144,7 @@ def test_two_vectors_travel_together():
 
 
 @pytest.mark.parametrize("topology", ["star", "complete"])
-@pytest.mark.parametrize("robust", [{}, dict(aggregator="median", byzantine="sign-flip@3")], ids=["mean", "median"])
+@pytest.mark.parametrize("robust", [{}, dict(aggregator="median", attack="sign-flip@3")], ids=["mean", "median"])
 def test_error_feedback_has_the_iterates_of_the_built_in_method(topology, robust):
     def start(self, node):
         self.up = custom.AllReduce("error")
@@ -170,7 +170,7 @@ def test_a_server_method_follows_its_equations():
 
 
 def test_a_robust_aggregator_protects_a_server_method():
-    settings = dict(topology="star", shard="iid", byzantine="sign-flip:scale=4@3", compressor="topk:k=5")
+    settings = dict(topology="star", shard="iid", attack="sign-flip:scale=4@3", compressor="topk:k=5")
     assert solve(HeavyBall, aggregator="median", **settings).gap < 0.05 < 0.1 < solve(HeavyBall, **settings).gap
 
 
@@ -370,7 +370,7 @@ def failing_method(rounds):
     [
         lambda method: solve(method, rounds=5000),
         lambda method: solve(method, rounds=5000, transport="inproc"),
-        lambda method: solve(method, rounds=5000, byzantine="sign-flip@2"),
+        lambda method: solve(method, rounds=5000, attack="sign-flip@2"),
         lambda method: p2popt.simulate(4, method=method, rounds=5000).run(application),
     ],
     ids=["sim", "inproc", "byzantine", "simulate"],

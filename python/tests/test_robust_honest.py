@@ -70,7 +70,7 @@ def test_a_forged_stop_is_still_reported(caplog):
     """In round 990, node 3 falsely announces an end four rounds later. The three honest nodes report it
     and carry on.
     """
-    result = table(4, "logistic:lambda=0.01", batch=8, max_byzantine=1, byzantine="stop:at=990@3")
+    result = table(4, "logistic:lambda=0.01", batch=8, max_byzantine=1, attack="stop:at=990@3")
     accusations = [line for line in caplog.messages if ACCUSATION.search(line)]
     assert result.verdict.rounds == 1000 and len(accusations) == 3
     assert all("node 3 reports the end of the run after round 994" in line for line in accusations)

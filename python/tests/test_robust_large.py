@@ -108,7 +108,7 @@ def test_a_refit_needs_no_preconditioner(dtype, is_warm):
 @pytest.mark.parametrize("kind", ["hide", "noise", "nan", "model"])
 def test_forged_directions_and_statistics_do_not_hide_the_error(kind):
     problem = Regression(130, sites=7)
-    result = problem.solve(max_byzantine=2, rounds=3, tolerance=0, byzantine=f"ipm+false-post:kind={kind}@0,1")
+    result = problem.solve(max_byzantine=2, rounds=3, tolerance=0, attack=f"ipm+false-post:kind={kind}@0,1")
     assert result.verdict.optimality > 0.8 * problem.error(
         result.x, {0, 1, *result.verdict.diagnostics.ranks("missing", "excluded", "omitted")}
     )
@@ -135,7 +135,7 @@ def test_the_prox_of_a_method_leaves_only_the_loss_ratio(prox):
 
 
 def test_reconciled_models_stay_in_the_set_of_the_method():
-    settings = dict(method="byz-ef21:prox=simplex", byzantine="equivocate@0", rounds=5, step=0.01)
+    settings = dict(method="byz-ef21:prox=simplex", attack="equivocate@0", rounds=5, step=0.01)
     assert Regression(5, sites=7).solve(max_byzantine=2, **settings).x.sum() == pytest.approx(1, abs=1e-12)
 
 

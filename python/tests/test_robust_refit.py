@@ -113,7 +113,7 @@ def test_a_site_that_stands_out_is_named_although_it_is_not_excluded(options, tm
 
 
 def test_a_site_without_statistics_has_no_influence():
-    verdict = solve(*sites_with_offsets(5, 0, 0), byzantine="false-post:kind=nan@2").verdict
+    verdict = solve(*sites_with_offsets(5, 0, 0), attack="false-post:kind=nan@2").verdict
     assert list(np.isnan(verdict.diagnostics.influence)) == [False, False, True, False, False]
 
 
@@ -138,7 +138,7 @@ def test_a_unit_error_does_not_fail_a_good_model(seed):
 @pytest.mark.parametrize("forgery", ["anchor", "hide", "noise"])
 def test_forged_statistics_cannot_hide_the_harm(forgery, topology):
     X, y = sites_with_offsets(9, 0.7, 1)
-    result = solve(X, y, byzantine=f"sign-flip+false-post:kind={forgery}@8", topology=topology, rounds=200)
+    result = solve(X, y, attack=f"sign-flip+false-post:kind={forgery}@8", topology=topology, rounds=200)
     assert set(range(8)) <= set(result.verdict.diagnostics.ranks("included", "omitted"))
     assert error_of(result.x, X, y) <= result.verdict.optimality
 
@@ -149,7 +149,7 @@ def test_a_forged_weight_cannot_hide_the_gain():
     y[:ROWS] += 2
     best = least_squares(X, y)
     settings = dict(start=2 * least_squares(X[ROWS:], y[ROWS:]) - best, method="byz-ef21:step=1e-12", rounds=2)
-    assert solve(X, y, byzantine="false-post:kind=hide@6", **settings).x == pytest.approx(best, abs=1e-6)
+    assert solve(X, y, attack="false-post:kind=hide@6", **settings).x == pytest.approx(best, abs=1e-6)
 
 
 @pytest.mark.filterwarnings("ignore:the result excludes")  # an attacker can shift the blame
@@ -159,7 +159,7 @@ def test_an_anchor_blocks_the_refit_only_near_the_optimum(start, is_blocked):
     X, y = sites_with_offsets(9, 0.7, 1)
     best = least_squares(X[:-ROWS], y[:-ROWS])
     settings = dict(start=best + start, method="byz-ef21:step=1e-12", rounds=2)
-    result = solve(X, y, byzantine="false-post:kind=anchor@8", **settings)
+    result = solve(X, y, attack="false-post:kind=anchor@8", **settings)
     assert result.verdict.diagnostics.certificate == "valid"
     assert len(result.verdict.diagnostics.ranks("missing", "excluded", "omitted")) == (0 if is_blocked else 1)
     assert result.x == pytest.approx(best + start * is_blocked, abs=0.01)

@@ -114,7 +114,7 @@ def test_a_site_that_the_rule_leaves_out_is_reported(tmp_path):
     "settings",
     [
         dict(method="cold"),
-        dict(method="dgd", topology="complete", aggregator="median", byzantine="sign-flip@1"),
+        dict(method="dgd", topology="complete", aggregator="median", attack="sign-flip@1"),
         dict(method="auto", batch=4),
         dict(aggregator="median"),
         dict(compressor="randk:k=3"),
@@ -203,5 +203,5 @@ def test_max_byzantine_preconditions_in_memory_rows_with_their_hessians(caplog):
     random = np.random.default_rng(1)
     rows = random.normal(size=(700, 1)) + 0.1 * random.normal(size=(700, 3))
     labels = rows.sum(1) + random.normal(size=700)
-    result = p2popt.fit(rows, labels, "least-squares", nodes=7, max_byzantine=1, byzantine="drift:strength=100@2")
+    result = p2popt.fit(rows, labels, "least-squares", nodes=7, max_byzantine=1, attack="drift:strength=100@2")
     assert result.gap < 0.05 and "weaker" not in caplog.text

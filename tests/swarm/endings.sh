@@ -45,7 +45,7 @@ stopped_while_waiting() {
     local_swarm unstarted-training --data sample:heart --problem logistic --batch 4 "$@" || return 1
     site 0 && wait_for 60 test -S control-0 && "$P2POPT" stop control-0 || return 1
     expect_exit 1 $pid0 || return 1
-    said 0.out "stopped after 0 rounds" "not converged" && ! grep "set the tolerance" 0.out
+    said 0.out "stopped after 0 rounds" "not converged" "before its first round" && ! grep "set the tolerance" 0.out
 }
 check "a training run that is stopped before the first round fails" stopped_while_waiting --tolerance auto
 check "also if its rounds are fixed" stopped_while_waiting --rounds 100

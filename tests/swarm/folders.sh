@@ -50,10 +50,11 @@ reading_nodes() { stops INT $first 130 && stops TERM $pid 143 && is "$(ls both)"
 check "a signal ends a node that reads its data, and no file stays" reading_nodes
 
 reading_run() {
-    start $run --data endless.csv --transport "$1" --output "$1"
+    start $run --data endless.csv --transport "$1" --output "$1" ${2:+--tolerance "$2"}
     wait_for 60 test -d "$1" && kill -INT $pid && ends $pid 60 && is "$status" 1 status &&
         said first.err "stopped before the first round"
 }
 check "Ctrl-C ends a run of processes that reads its data" reading_run tcp
 check "Ctrl-C ends a simulated run that reads its data" reading_run sim
+check "that is a failure even if no check is required" reading_run inproc 0
 plan

@@ -48,9 +48,9 @@ check "the headers declare each new name" new_names_exist
 check "settings in Python" becomes a.py 'p2popt.Swarm(4, seats=8), other(seats=8), p2popt.torch.Optimizer(o, every=4)' \
     'p2popt.Swarm(4, max_nodes=8), other(seats=8), p2popt.torch.Optimizer(o, every=4)'
 check "names in Python" becomes a.py 'from p2popt import Averager, solve
-solve(X, y), p2popt.compare(X), p2popt.Node(s, game=True, kept=b), np.linalg.solve(a)' 'from p2popt.averager import Averager
+solve(X, y, byzantine=a), p2popt.compare(X, byzantine=a), p2popt.Node(s, game=True, kept=b), np.linalg.solve(a)' 'from p2popt.averager import Averager
 from p2popt import fit
-fit(X, y), p2popt.lab.compare(X), p2popt.Node(s, kind="variational inequality", app_state=b), np.linalg.solve(a)'
+fit(X, y, attack=a), p2popt.lab.compare(X, attack=a), p2popt.Node(s, kind="variational inequality", app_state=b), np.linalg.solve(a)'
 check "a new name that is taken" becomes a.py 'from p2popt import solve
 fit = solve(X, y)' 'from p2popt import fit as solve
 fit = solve(X, y)'

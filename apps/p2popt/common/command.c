@@ -77,6 +77,18 @@ fill_tables(const command *self, getopt_tables *tables)
     }
 }
 
+/* The name may be followed by an argument. */
+static bool
+has_long_option(const struct option *longs, const char *name)
+{
+    const size_t length = strcspn(name, " =");
+
+    for (const struct option *o = longs; o->name != NULL; o++)
+        if (strncmp(name, o->name, length) == 0 && o->name[length] == '\0')
+            return true;
+    return false;
+}
+
 /* Exit unless the word is the full name of an option. With abbreviations, any new option could break a script. */
 static void
 check_long_option(const command *self, const struct option *longs, const char *word)
@@ -86,10 +98,10 @@ check_long_option(const command *self, const struct option *longs, const char *w
     char name[64];
 
     snprintf(name, sizeof name, "%.*s", (int)strcspn(word + 2, "="), word + 2);
-    for (const struct option *o = longs; o->name != NULL; o++)
-        if (strcmp(name, o->name) == 0)
-            return;
-    if ((successor = option_successor(self->name, name)) != NULL)
+    if (has_long_option(longs, name))
+        return;
+    successor = option_successor(self->name, name);
+    if (successor != NULL && (successor[0] != '-' || has_long_option(longs, successor + 2)))
         exit(command_usage_error(self, "--%s: replaced by %s", name, successor));
     for (const struct option *o = longs; o->name != NULL; o++) {
         const char *former_name = p2p_swarm_former_name(o->name);

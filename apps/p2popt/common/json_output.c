@@ -49,7 +49,8 @@ json_print(json_t *result, size_t flags)
 bool
 json_print_stopped(void)
 {
-    static const char object[] = "{\"end\": \"stopped\", \"rounds\": 0}\n";
+    static const char object[] = "{\"end\": \"stopped\", \"rounds\": 0, \"verdict\": {\"success\": false, "
+                                 "\"outcome\": \"not converged\", \"reason\": \"stopped\"}}\n";
 
     return !pending || write(STDOUT_FILENO, object, sizeof object - 1) > 0;
 }
