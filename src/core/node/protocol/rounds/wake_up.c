@@ -14,11 +14,11 @@ p2pi_wake_up_until(p2pi_machine *self, uint32_t round)
 {
     const p2pi_node_state *node = &self->node;
 
-    if (round <= self->pace.awake_until)
+    if (round <= self->pace.awake_until || p2pi_is_robust(node))
         return;
     self->pace.awake_until = round;
     self->run.rests_until = 0;
-    for (size_t i = 0; i < node->near.degree && !p2pi_is_robust(node); i++)
+    for (size_t i = 0; i < node->near.degree; i++)
         if (p2pi_edge_is_active(node, i))
             p2pi_outbox_control(self->outbox, i, P2PI_WAKE, round, NULL, 0);
 }

@@ -9,7 +9,10 @@
 
 #include "core/node/protocol/components.h"
 
-/** Keep this node and, except in a robust run, all others from resting before this round. */
+/**
+ * Keep all nodes from resting before this round. It has no effect in a robust run, in which one member could otherwise
+ * use up the rounds of a swarm that waits for a failed site. Test: one_offer_does_not_end_the_wait_for_a_site.
+ */
 void p2pi_wake_up_until(p2pi_machine *self, uint32_t round);
 /** Call after each round, to wake a continuous swarm if this node's data have changed. */
 void p2pi_wake_up_watch(p2pi_machine *self);
