@@ -131,7 +131,7 @@ def run_swarm(problem, seed):
     @ffi.callback("void(void *, p2p_report *)")
     def on_report(_user, report):
         if report.end != lib.P2P_END_NONE and report.rank == 0:
-            results.extend([verdict_of(report.verdict, []), problem.error(array_of(report.x))])
+            results.extend([verdict_of(report.verdict, report.diagnostics), problem.error(array_of(report.x))])
 
     swarm = p2popt.Swarm(problem.nodes, seed=seed, rounds=ROUNDS, tolerance="auto")
     config = sized("p2p_node_config", swarm=swarm.handle, on_report=on_report)

@@ -10,11 +10,11 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "8i.GB{87<HWs97!m?#R:s-E-t1X*3bbUNHptX}}q"
-    signing-key: "+DND(9736li+5V-5Wb!*QRl=0u3FD+C/]8veLfnF"
+    key: "(U(yN4nC#G)ka#WQvPP)vMPJI^z{{+]&{Vr=&Q(}"
+    signing-key: "2y{}a>#@nt>UB).n*SwpqD6r/>ELc{rcYh1@LxKQ"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "eE<YVzy1=eX[JSMCnWBvEJL:)8>ZEyY>$#J<f7yx"
-    signing-key: "d(lt[tK$A+jQBHeeE?4=4i=8puKpFP/iR*Cnrpeg"
+    key: "Yc@&<mq=SaLeI.Pz9:!jVF7Ij:wwT+BZNtR-%3S0"
+    signing-key: "PI4-o/@^2r0^MrIg3tCfBlOj:yqc*b.l1D1U0d+G"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "&jbIi0G2$Z11P$%n.8<bm4^TCF2@OY>xP9*-Tk9l"
-    signing-key: "Ozo*tR!N$/aFv<ISTMSg@bM@6B9lSH<w@?==EI^:"
+    key: "{Yg81MCa]V}HsShBKxX6:7@d=B/-0?<VhWxFz?Ly"
+    signing-key: "+]jwE8f[@Ux-6=^lt$Rihj&B4rQtt(+Z})4I{x1E"

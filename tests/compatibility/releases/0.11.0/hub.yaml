@@ -12,8 +12,8 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "9vP5Tz+mPm&uz88F9HNg![09apNV&9c>W0PzM%AF"
-    signing-key: "x^d.STxa!bt*u%+q-4@U*{j%u.Cd?}WU:e7jzv#G"
+    key: "6v.%V^q!@3<Y]E&SqM*Lw.:[w(s)lS9r3G+WJ#5F"
+    signing-key: "PeEq0WU@U{JJeEXB=[:n/dgzHXf9LFB8)p20dL&j"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "3.]E+AnNR2rTsbhzPI.A*R*q<Z0g4J6))fR3mKzi"
-    signing-key: "+>tS>S?)3gi(]fIBaLsJl{9N)g>5asj<NK=jzl09"
+    key: "&L&%0a//PK-Z6ayr676n=>W]g9&$zt(<9$Q<IW=}"
+    signing-key: "q5]#0RVY/s(aC&+-@<XIKUg!lJHg?P^}%P2q:uuY"

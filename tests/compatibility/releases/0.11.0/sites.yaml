@@ -19,11 +19,11 @@ columns: |2
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "=$lfr{$D%91Y}=+Qh=5}w%P!&KfX+}:/@!HC$tRW"
-    signing-key: "5n8{X(xyMwh2oO5.!J%2v2]@)t!LiSei/8nmes(2"
+    key: "Uq8BDD5ofW0h0&j6ikYj*oO7tC]D2AMV0JAvay9V"
+    signing-key: "(mG:Yz3F{162yW5P!KkGH1rJ]@PO%ukOz7V0PdgF"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "KcHg}lpG)HIz(5&Y[Wk<dK?PB2lI(vV??)5p0KCi"
-    signing-key: "mH)/z0xTHqs/0spfqjV!cdCMazdG>Q].x1Qy@Lfz"
+    key: "2^k:a40$*qU#j9Qt.w^#]zn(o(1(H.Pl8hWDyc=d"
+    signing-key: "R4>x.%e=!+sn7+B*k2I*mz>@RT)CRYdNYI1{>RgG"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "C9y#%*Tw%]^qE:a4XO7G<4Syi*2l!+9hWkpE[J^Q"
-    signing-key: "y4<wD{UtvOPz2Ys6ZsL9)u!ASl=c@Yin=3D.y5pb"
+    key: "c3jAKoWwM/D[vRHei<?7r=TgT]f0fN^(&r(cTmG("
+    signing-key: ">@ZF.l^k6MUr:S>{gLW@df}V^f9<b/g?9o4rYccg"
