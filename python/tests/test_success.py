@@ -217,3 +217,18 @@ def test_a_noisy_robust_vi_is_no_training_run(settings):
     operators = [lambda x, c=c: [1, 1e-3] * (x - c - [0, 50]) + 0.3 * random.normal(size=2) for c in range(5)]
     result = p2popt.solve_vi(operators, np.ones(2), rounds=200, step=0.1, **settings)
     assert result.x[1] < 10 and not result.success
+
+
+@pytest.mark.parametrize("end", ["stop", "leave"])
+@pytest.mark.parametrize("settings", [dict(tolerance=0, rounds=20), dict(batch=4, rounds=20)])
+def test_a_loop_that_ends_before_its_first_round_fails(end, settings):
+    def loop(swarm, _rank):
+        with p2popt.Node(swarm, np.zeros(2), np.zeros(2)) as node:
+            getattr(node, end)()
+            while node.next():
+                pass
+            return node.verdict
+
+    with p2popt.simulate(2, **settings) as simulation:
+        for verdict in simulation.run(loop):
+            assert (verdict.success, verdict.reason) == (False, "stopped") and "first round" in verdict.message

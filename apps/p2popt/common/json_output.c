@@ -4,6 +4,7 @@
 #include "common/option_names.h"
 
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 static bool pending, lost;
@@ -47,12 +48,15 @@ json_print(json_t *result, size_t flags)
 }
 
 bool
-json_print_stopped(void)
+json_print_stopped(bool succeeds)
 {
-    static const char object[] = "{\"end\": \"stopped\", \"rounds\": 0, \"verdict\": {\"success\": false, "
-                                 "\"outcome\": \"not converged\", \"reason\": \"stopped\"}}\n";
+    static const char success[] = "{\"end\": \"stopped\", \"rounds\": 0, \"verdict\": {\"success\": true, "
+                                  "\"outcome\": \"unchecked\", \"reason\": \"none\"}}\n";
+    static const char failure[] = "{\"end\": \"stopped\", \"rounds\": 0, \"verdict\": {\"success\": false, "
+                                  "\"outcome\": \"not converged\", \"reason\": \"stopped\"}}\n";
+    const char *object = succeeds ? success : failure;
 
-    return !pending || write(STDOUT_FILENO, object, sizeof object - 1) > 0;
+    return !pending || write(STDOUT_FILENO, object, strlen(object)) > 0;
 }
 
 bool

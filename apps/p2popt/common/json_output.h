@@ -19,7 +19,7 @@ void json_print(json_t *result, size_t flags);
  * Print the object required by json_promise from a signal handler that calls _exit. Returns false if the object
  * cannot be written.
  */
-bool json_print_stopped(void);
+bool json_print_stopped(bool succeeds);
 /** Returns true if json_print got NULL instead of a result. */
 bool json_is_lost(void);
 

@@ -295,7 +295,7 @@ START_TEST(refusals_and_byes_read_back)
     ck_assert(bye.end == 3 && bye.final && bye.status == P2P_EDIVERGED && strcmp(bye.reason, "bye") == 0);
     ck_assert(!bye.resets);
     /* A status that addresses the local application neither leaves a node nor is accepted from one. */
-    len = p2pi_bye_write(bytes, &(p2pi_bye){ .end = P2P_END_FAILED, .status = P2P_ECANCELED });
+    len = p2pi_bye_write(bytes, &(p2pi_bye){ .end = 3, .status = P2P_ECANCELED });
     ck_assert(p2pi_bye_read(bytes, len, &bye) == P2P_OK && bye.status == P2P_EUSER);
     bytes[1] = -P2P_EAGAIN;
     ck_fails(p2pi_bye_read(bytes, len, &bye), P2P_EPROTO, "status -12");
