@@ -304,10 +304,13 @@ class Replica:
         return True
 
     def _has_changed(self) -> bool:
-        """Return True if the application has changed the parameters since the last completed round."""
+        """Return True if the application has changed the parameters since the last completed round.
+
+        A step that is not finite does not count, because the node rejects it.
+        """
         self._vector.store()
-        point = self.node._point()
-        return point is not None and not torch.equal(torch.from_numpy(point), self._vector.whole)
+        point, whole = self.node._point(), self._vector.whole
+        return point is not None and not torch.equal(torch.from_numpy(point), whole) and bool(whole.isfinite().all())
 
     def disconnect(self) -> None:
         if self.running and not self._has_changed():
