@@ -37,7 +37,7 @@ def test_only_the_page_itself_can_stop(node):
     assert "frame-ancestors 'none'" in request(url, "GET", "/").headers["Content-Security-Policy"]
     assert b"requests a stop" not in request(url, "GET", "/events", Host="localhost:8000").readline()
     assert request(url, "POST", "/stop", Origin=url[:-1], **OWN).status == 202
-    assert process.wait(TIMEOUT) == 0
+    assert process.wait(TIMEOUT) == 1  # it was still waiting for its neighbour, so it has no result
 
 
 def test_other_addresses_need_the_token(node):
