@@ -155,7 +155,8 @@ early() {
     started="$started $pid"
     wait_for 60 has_nodes $pid && kill -TERM $pid || return 1
     ends $pid 60
-    is "$status" 0 status && ! grep -e lost -e failed: -e warning early.err
+    # The signal may arrive before or after the first round, and only a run with a result succeeds.
+    is "$status" "$(grep -c 'before the first round' early.err)" status && ! grep -e lost -e failed: -e warning early.err
 }
 check "a signal while the nodes start is an orderly end, too" early
 

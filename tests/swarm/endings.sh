@@ -41,8 +41,7 @@ leaves_while_waiting() {
 check "a site that leaves before the first round reports no objective" leaves_while_waiting
 
 stopped_while_waiting() {
-    rm -rf unstarted-training
-    local_swarm unstarted-training --data sample:heart --problem logistic --batch 4 "$@" || return 1
+    local_swarm "unstarted$1" --data sample:heart --problem logistic --batch 4 "$@" || return 1
     site 0 && wait_for 60 test -S control-0 && "$P2POPT" stop control-0 || return 1
     expect_exit 1 $pid0 || return 1
     said 0.out "stopped after 0 rounds" "not converged" "before its first round" && ! grep "set the tolerance" 0.out
