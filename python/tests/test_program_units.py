@@ -2,10 +2,10 @@
 
 import numpy as np
 import pytest
-from scipy import optimize, sparse
 
 import p2popt
 
+optimize, sparse = pytest.importorskip("scipy.optimize"), pytest.importorskip("scipy.sparse")
 pytestmark = pytest.mark.filterwarnings("error")
 
 HOURS = 48
