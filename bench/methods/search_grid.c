@@ -23,7 +23,7 @@ typedef struct {
     p2p_problem **problems;
     p2pi_engine_config config;
     p2p_topology *graphs[2];
-    p2p_topology_figures figures[2];
+    p2p_topology_metrics metrics[2];
     double diagonal, minimum;
     p2p_vec mean;
 } experiment;
@@ -125,7 +125,7 @@ select_method(experiment *e, const char *method, const char *compressor)
         p2pi_engine *engine = NULL;
 
         e->config.topology = e->graphs[k];
-        e->config.figures = &e->figures[k];
+        e->config.metrics = &e->metrics[k];
         st = p2pi_engine_new(&engine, &e->config);
         p2pi_engine_destroy(&engine);
     }
@@ -188,7 +188,7 @@ open_experiment(experiment *e, const char *problem, const char *data)
     *e = (experiment){ .nodes = (size_t)atoi(setting("NODES", "8")), .config = { .seed = 1, .convexity = INFINITY } };
     for (size_t k = 0; k < 2; k++) {
         require(p2p_topology_new(&e->graphs[k], k == 0 ? "ring" : "star", NULL, e->nodes, 1));
-        require(p2p_topology_measure(e->graphs[k], &e->figures[k]));
+        require(p2p_topology_measure(e->graphs[k], &e->metrics[k]));
     }
     e->problems = allocate(e->nodes, sizeof *e->problems);
     for (size_t i = 0; i < e->nodes; i++)

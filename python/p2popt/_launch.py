@@ -88,12 +88,12 @@ def gathered(handle: Any, gather: Gather, rank: int, nodes: int, **names: str | 
 
     @ffi.callback("p2p_gather_fn", error=lib.P2P_EUSER, onerror=lambda _class, error, _trace: errors.append(error))
     def callback(_user: Any, own: Any, length: int, out: Any) -> int:
-        cards = [bytes(card) for card in gather(ffi.buffer(own, length)[:])]
-        if len(cards) != nodes or any(len(card) != length for card in cards):
+        records = [bytes(record) for record in gather(ffi.buffer(own, length)[:])]
+        if len(records) != nodes or any(len(record) != length for record in records):
             raise InvalidArgument(
-                f"gather returned {len(cards)} peer records: expected {nodes}, each of {length} bytes"
+                f"gather returned {len(records)} peer records: expected {nodes}, each of {length} bytes"
             )
-        ffi.memmove(out, b"".join(cards), nodes * length)
+        ffi.memmove(out, b"".join(records), nodes * length)
         return lib.P2P_OK
 
     def call(launch: Any) -> None:
@@ -145,38 +145,40 @@ class StoreGather:
     nodes: int
     seconds: float
 
-    def __call__(self, card: bytes) -> list[bytes]:
+    def __call__(self, record: bytes) -> list[bytes]:
         deadline = time.monotonic() + self.seconds
         joined = claim = 0
         newest = self.store.add("opened", int(self.rank == 0))
-        while (cards := self._result(joined, len(card))) is None or cards[self.rank] != card:
+        while (records := self._result(joined, len(record))) is None or records[self.rank] != record:
             if joined and self.store.add(f"{joined}/claims/{self.rank}", 0) > claim:
                 raise Refused(f"another process has the same rank {self.rank}: give each process its own rank")
             if newest not in (0, joined) and not self.store.add(f"{newest}/closed", 0):
-                joined, claim = newest, self._join(newest, card)
+                joined, claim = newest, self._join(newest, record)
             elif time.monotonic() > deadline:
                 late = f"not all of the {self.nodes} ranks have started within {self.seconds:g} s"
                 raise Timeout(f"{late}: increase connect_timeout")
             else:
                 time.sleep(0.02)
             newest = self.store.add("opened", 0)
-        return cards
+        return records
 
-    def _join(self, number: int, card: bytes) -> int:
+    def _join(self, number: int, record: bytes) -> int:
         """Return how many processes of this rank have joined."""
         claim = self.store.add(f"{number}/claims/{self.rank}", 1)
-        self.store.set(f"{number}/card/{self.rank}", card)
+        self.store.set(f"{number}/record/{self.rank}", record)
         if self.store.add(f"{number}/counted/{self.rank}", 1) == 1:
-            self.store.add(f"{number}/cards", 1)
+            self.store.add(f"{number}/records", 1)
         return claim
 
     def _result(self, number: int, length: int) -> list[bytes] | None:
         """Return the peer records, or None if incomplete. They can change at any time, so all use rank 0's
         snapshot."""
-        if self.rank == 0 and self.store.add(f"{number}/cards", 0) == self.nodes:
-            self.store.set(f"{number}/all", b"".join(self.store.get(f"{number}/card/{i}") for i in range(self.nodes)))
+        if self.rank == 0 and self.store.add(f"{number}/records", 0) == self.nodes:
+            self.store.set(
+                f"{number}/all", b"".join(self.store.get(f"{number}/record/{i}") for i in range(self.nodes))
+            )
             self.store.add(f"{number}/closed", 1)
         if not self.store.add(f"{number}/closed", 0):
             return None
-        cards = self.store.get(f"{number}/all")
-        return [cards[i * length : (i + 1) * length] for i in range(self.nodes)]
+        records = self.store.get(f"{number}/all")
+        return [records[i * length : (i + 1) * length] for i in range(self.nodes)]

@@ -106,8 +106,8 @@ class Meeting:
             _say(f"ticket for node {rank}, for Swarm.join:")
             self._calls.put(lambda line=text(ticket): send(line))
 
-        def on_guest(_user: Any, card: Any, code: Any, again: int) -> int:
-            return self._ask(again, decide, text(card.name) or text(card.endpoint), text(code))
+        def on_guest(_user: Any, record: Any, code: Any, again: int) -> int:
+            return self._ask(again, decide, text(record.name) or text(record.endpoint), text(code))
 
         self._config.lifetime = seconds
         self._set("on_ticket", on_ticket)

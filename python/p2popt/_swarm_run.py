@@ -15,7 +15,7 @@ from .verdict import VerdictBuffers
 class SwarmRun:
     """A complete run on the shards of a p2p_objective. is_byzantine: the flags of p2p_byzantine_nodes."""
 
-    # The fields of run.jsonl, and their members in p2p_round_figures.
+    # The fields of run.jsonl, and their members in p2p_round_metrics.
     FIELDS = {name: name for name in ("round", "seconds", "nodes")}
     FIELDS.update(objective="value", consensus_distance="consensus_distance", optimality="residual")
     FIELDS.update(bits_per_node="bits", bytes_per_node="bytes")
@@ -31,7 +31,7 @@ class SwarmRun:
         stoppable(lambda: self._run(transport, attack, start), self._stop)
 
     def _run(self, transport: str, attack: str | None, start: Any) -> None:
-        on_round = ffi.callback("void(void *, p2p_round_figures *)", self._add_row, onerror=self._fail)
+        on_round = ffi.callback("void(void *, p2p_round_metrics *)", self._add_row, onerror=self._fail)
         on_report = ffi.callback("p2p_detailed_report_fn", self._report, onerror=self._fail)
         problem_of = ffi.callback("p2p_status(void *, size_t, p2p_problem **)", self._problem_of, onerror=self._fail)
         watch = sized("p2p_monitor_config", nodes=len(self._swarm), dim=self.x.size, on_round=on_round)
@@ -97,5 +97,5 @@ class SwarmRun:
             self.parameters = text(report.parameters)
             self.unconfirmed = ffi.new("uint32_t[]", [report.unconfirmed[i] for i in range(report.unconfirmed_count)])
 
-    def _add_row(self, _user: Any, figures: Any) -> None:
-        self.rows.append({field: getattr(figures, member) for field, member in self.FIELDS.items()})
+    def _add_row(self, _user: Any, metrics: Any) -> None:
+        self.rows.append({field: getattr(metrics, member) for field, member in self.FIELDS.items()})

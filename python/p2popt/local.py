@@ -173,9 +173,9 @@ class _Run:
     def _report(self, _user: Any, r: Any) -> None:
         if r.end:
             verdict = verdict_of(r.verdict, r.diagnostics)
-            figures = end_name(r.end), r.round, r.included, r.statistics.bits_sent, verdict
-            figures += array_of(r.prices).copy(), array_of(r.warm_start).copy()
-            self._results[r.rank] = CoupledResult(array_of(r.x).copy(), *figures)
+            fields = end_name(r.end), r.round, r.included, r.statistics.bits_sent, verdict
+            fields += array_of(r.prices).copy(), array_of(r.warm_start).copy()
+            self._results[r.rank] = CoupledResult(array_of(r.x).copy(), *fields)
 
     def check(self, status: int) -> None:
         if self._error is not None and (self.stop[0] or status == lib.P2P_EUSER):

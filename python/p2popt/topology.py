@@ -105,9 +105,9 @@ class Topology:
     @functools.cached_property
     def gap(self) -> float:
         """The spectral gap 1 - lambda_2 of W."""
-        figures = ffi.new("p2p_topology_figures *")
-        check(lib.p2p_topology_measure(self.handle, figures))
-        return figures.gap
+        metrics = ffi.new("p2p_topology_metrics *")
+        check(lib.p2p_topology_measure(self.handle, metrics))
+        return metrics.gap
 
     @property
     def diameter(self) -> int:

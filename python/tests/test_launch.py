@@ -167,7 +167,7 @@ def test_a_rank_replaces_its_earlier_process_in_the_store(is_alive):
 
         def start(rank, card, seconds=PATIENCE):
             process = pool.submit(StoreGather(store, rank, 3, seconds), card)
-            wait_until(lambda: dict.get(store, f"1/card/{rank}") == card)
+            wait_until(lambda: dict.get(store, f"1/record/{rank}") == card)
             return process
 
         first = start(0, b"new 0")

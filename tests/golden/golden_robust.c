@@ -205,7 +205,7 @@ set_up(robust_case *c)
     const int trims = strcmp(rule, "bridge-t") == 0 || strcmp(rule, "ios") == 0;
     const p2p_vector_shape shape = { c->d, P2P_F64, c->n };
     char method[256], aggregator[256], attack[256];
-    p2p_topology_figures figures;
+    p2p_topology_metrics metrics;
     p2p_status st;
 
     spec_of(method, sizeof method, json_string_value(json_object_get(c->file, "method")), parameters, of_method);
@@ -213,7 +213,7 @@ set_up(robust_case *c)
     spec_of(attack, sizeof attack, json_string_value(json_object_get(c->file, "attack")),
             json_object_get(c->file, "attack_parameters"), of_attack);
     c->tracked = compressor != NULL;
-    if ((st = make_topology(c)) != P2P_OK || (st = p2p_topology_measure(c->topology, &figures)) != P2P_OK ||
+    if ((st = make_topology(c)) != P2P_OK || (st = p2p_topology_measure(c->topology, &metrics)) != P2P_OK ||
         (st = make_problems(c)) != P2P_OK || (st = p2pi_attack_new(&c->attack, attack)) != P2P_OK ||
         (st = p2p_compressor_new(&c->compressor, compressor ? compressor : "identity", &shape)) != P2P_OK)
         return st;
@@ -222,7 +222,7 @@ set_up(robust_case *c)
     st = lockstep_new(&c->swarm,
                       &(p2pi_engine_config){ .seed = (uint64_t)json_integer_value(json_object_get(c->file, "seed")),
                                              .topology = c->topology,
-                                             .figures = &figures,
+                                             .metrics = &metrics,
                                              .method = method,
                                              .compressor = compressor ? compressor : "identity",
                                              .aggregator = aggregator },

@@ -130,7 +130,7 @@ heaviest_attackers(const p2p_topology *t, size_t attackers, double *most)
 static p2p_status
 check_weights(const p2p_topology *t, size_t attackers)
 {
-    p2p_topology_figures f;
+    p2p_topology_metrics f;
     double b;
     const char *verdict = "proved for gts (2), cs-plus and nna (4)";
 

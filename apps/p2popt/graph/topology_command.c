@@ -221,7 +221,7 @@ enum { COLUMN = 11 };
 
 /* Largest modulus of the eigenvalues other than the 1 of the constant vector; of a schedule its long-run factor. */
 static double
-modulus(const p2p_topology *t, const p2p_topology_figures *f)
+modulus(const p2p_topology *t, const p2p_topology_metrics *f)
 {
     return p2p_topology_traits(t) ? f->lambda_2 : fmax(fabs(f->lambda_2), fabs(f->lambda_n));
 }
@@ -240,7 +240,7 @@ rounds_of(const p2p_topology *t)
 }
 
 static void
-print_spectrum(const p2p_topology *t, const p2p_topology_figures *f)
+print_spectrum(const p2p_topology *t, const p2p_topology_metrics *f)
 {
     if (p2p_topology_traits(t)) {
         printf("rounds     %s\n", rounds_of(t));
@@ -259,7 +259,7 @@ print_spectrum(const p2p_topology *t, const p2p_topology_figures *f)
 }
 
 static void
-print_figures(const p2p_topology *t, const p2p_topology_figures *f)
+print_metrics(const p2p_topology *t, const p2p_topology_metrics *f)
 {
     printf("topology   %s\n", p2p_topology_spec(t));
     printf("mixing     %s\n", p2p_topology_mixing(t));
@@ -274,7 +274,7 @@ print_figures(const p2p_topology *t, const p2p_topology_figures *f)
 }
 
 static void
-print_json(const p2p_topology *t, const p2p_topology_figures *f)
+print_json(const p2p_topology *t, const p2p_topology_metrics *f)
 {
     char hash[24];
     json_t *object;
@@ -293,14 +293,14 @@ print_json(const p2p_topology *t, const p2p_topology_figures *f)
 static int
 describe(const arguments *a, const char *spec)
 {
-    p2p_topology_figures figures;
+    p2p_topology_metrics metrics;
     p2p_topology *t;
     p2p_status st = p2p_topology_new(&t, spec, a->mixing, a->nodes, a->seed);
 
     if (st == P2P_OK)
-        st = p2p_topology_measure(t, &figures);
+        st = p2p_topology_measure(t, &metrics);
     if (st == P2P_OK)
-        (a->as_json ? print_json : print_figures)(t, &figures);
+        (a->as_json ? print_json : print_metrics)(t, &metrics);
     p2p_topology_destroy(&t);
     if (st != P2P_OK)
         return fail(st);

@@ -6,7 +6,7 @@
 #include <p2popt/internal/all.h>
 
 /**
- * The object that `p2popt status --json` prints; NULL without memory. `description` is the path of the configuration
+ * The object that `p2popt status --json` prints; NULL without memory. `swarm_file` is the path of the configuration
  * file, or NULL.
  */
 json_t *node_health_json(p2p_node *node, const p2p_swarm *swarm, const char *swarm_file);

@@ -141,7 +141,7 @@ has_file_per_rank(const node_launch *self)
 }
 
 static void
-read_description(node_launch *self, const char *path)
+read_configuration(node_launch *self, const char *path)
 {
     p2p_status st;
 
@@ -189,7 +189,7 @@ node_launch_find(node_launch *self, const char *swarm_file, int argc, char **arg
     self->argc = argc;
     self->argv = argv;
     if (swarm_file != NULL)
-        read_description(self, swarm_file);
+        read_configuration(self, swarm_file);
     self->launcher.size = sizeof self->launcher;
     st = p2p_launcher_find(&self->launcher);
     if (st != P2P_OK)

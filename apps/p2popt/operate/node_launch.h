@@ -35,7 +35,7 @@ bool node_launch_take(node_launch *self, int opt, const char *argument);
 /**
  * Call this after the options, for a node without a key and a rank. It finds the launcher. An error ends the process.
  *
- * @param description the argument of --swarm, or NULL.
+ * @param swarm_file the argument of --swarm, or NULL.
  */
 void node_launch_find(node_launch *self, const char *swarm_file, int argc, char **argv);
 

@@ -67,23 +67,23 @@ print_iterate(const json_t *status)
 {
     static const struct {
         const char *key, *name;
-    } figures[] = { { "local_objective", "local objective" },
+    } metrics[] = { { "local_objective", "local objective" },
                     { "optimality", "optimality" },
                     { "consensus_distance", "consensus distance" },
                     { "accuracy", "accuracy" },
                     { "validation_loss", "validation loss" } };
     char line[256] = "";
 
-    for (size_t i = 0; i < sizeof figures / sizeof *figures; i++) {
+    for (size_t i = 0; i < sizeof metrics / sizeof *metrics; i++) {
         const size_t used = strlen(line);
         char when[32] = "";
 
-        if (!json_is_number(json_object_get(status, figures[i].key)))
+        if (!json_is_number(json_object_get(status, metrics[i].key)))
             continue;
         if (i == 0)
             snprintf(when, sizeof when, " after round %.0f", number(status, "objective_round"));
-        snprintf(line + used, sizeof line - used, "%s%s %.*g%s", used > 0 ? ", " : "", figures[i].name,
-                 NEAR_ONE(number(status, figures[i].key)), when);
+        snprintf(line + used, sizeof line - used, "%s%s %.*g%s", used > 0 ? ", " : "", metrics[i].name,
+                 NEAR_ONE(number(status, metrics[i].key)), when);
     }
     if (line[0] != '\0')
         terminal_line(stdout, "iterate: %s", line);

@@ -49,7 +49,7 @@ struct local_swarm {
     p2p_swarm *configuration;
     size_t nodes, running;
     bool secured;
-    char *description_text;
+    char *swarm_text;
     const char *byzantine;         /* NULL: none */
     const p2p_data *const *shards; /* NULL: none */
     temporary_folder folder;
@@ -187,7 +187,7 @@ write_shard(const child *c)
     return -1;
 }
 
-enum { REPORT_FD, DESCRIPTION_FD, KEY_FD, LISTEN_FD, SHARD_FD, NODE_FDS };
+enum { REPORT_FD, SWARM_FD, KEY_FD, LISTEN_FD, SHARD_FD, NODE_FDS };
 
 /* The command line of a node, and the texts in it. */
 typedef struct {
@@ -205,7 +205,7 @@ write_words(node_words *w, const child *c, const int *fds)
 
     *w = (node_words){ .argv = { "p2popt", "node", "--swarm", w->configuration, "--rank", w->rank, "--report-fd",
                                  w->report_fd, "--log-level", (char *)self->log_level } };
-    snprintf(w->configuration, sizeof w->configuration, INHERITED "%d", fds[DESCRIPTION_FD]);
+    snprintf(w->configuration, sizeof w->configuration, INHERITED "%d", fds[SWARM_FD]);
     snprintf(w->rank, sizeof w->rank, "%zu", c->rank);
     snprintf(w->report_fd, sizeof w->report_fd, "%d", fds[REPORT_FD]);
     if (self->secured) {
@@ -246,7 +246,7 @@ open_descriptors(child *c, int *fds)
 {
     int pipe_fd[2];
 
-    fds[REPORT_FD] = fds[DESCRIPTION_FD] = fds[KEY_FD] = -1;
+    fds[REPORT_FD] = fds[SWARM_FD] = fds[KEY_FD] = -1;
     fds[SHARD_FD] = write_shard(c);
     fds[LISTEN_FD] = c->listen_fd;
     c->listen_fd = c->kill_after > 0 && c->listen_fd >= 0 ? fcntl(c->listen_fd, F_DUPFD_CLOEXEC, 0) : -1;
@@ -254,7 +254,7 @@ open_descriptors(child *c, int *fds)
         return p2p_fail(P2P_EIO, "node %zu: cannot create a pipe: %s", c->rank, strerror(errno));
     c->report_fd = pipe_fd[0];
     fds[REPORT_FD] = pipe_fd[1];
-    if (write_file(&fds[DESCRIPTION_FD], "swarm", c->swarm->description_text) != 0)
+    if (write_file(&fds[SWARM_FD], "swarm", c->swarm->swarm_text) != 0)
         return p2p_fail(P2P_EIO, "node %zu: cannot pass the configuration to its process: %s", c->rank,
                         strerror(errno));
     return c->swarm->secured ? write_key(c, &fds[KEY_FD]) : P2P_OK;
@@ -292,7 +292,7 @@ start_node(child *c)
 static p2p_status
 start_all(local_swarm *self)
 {
-    p2p_status st = p2p_swarm_to_text(self->configuration, &self->description_text);
+    p2p_status st = p2p_swarm_to_text(self->configuration, &self->swarm_text);
 
     for (size_t rank = 0; st == P2P_OK && rank < self->nodes; rank++)
         st = start_node(&self->children[rank]);
@@ -561,7 +561,7 @@ local_swarm_destroy(local_swarm **self)
         report_reader_clear(&c->reader);
         p2p_identity_clear(&s->identities[rank]);
     }
-    free(s->description_text);
+    free(s->swarm_text);
     temporary_folder_remove(&s->folder);
     free(s->identities);
     free(s->children);

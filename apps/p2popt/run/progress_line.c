@@ -62,7 +62,7 @@ print_number(FILE *out, const char *name, double value)
 
 /* A narrow terminal cuts the line, so the important numbers come first. */
 static void
-describe(FILE *out, const progress_line *self, const p2p_round_figures *f)
+describe(FILE *out, const progress_line *self, const p2p_round_metrics *f)
 {
     const double rounds = (double)f->round - self->first_round;
     const double round_time = rounds > 0 ? (monotonic_seconds() - self->first_time) / rounds : NAN;
@@ -85,7 +85,7 @@ describe(FILE *out, const progress_line *self, const p2p_round_figures *f)
 }
 
 void
-progress_line_show(progress_line *self, const p2p_round_figures *f)
+progress_line_show(progress_line *self, const p2p_round_metrics *f)
 {
     char line[256] = "";
     FILE *out;

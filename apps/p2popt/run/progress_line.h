@@ -15,7 +15,7 @@ typedef struct {
 } progress_line;
 
 void progress_line_begin(progress_line *self, const p2p_swarm *swarm, p2p_gap_kind gap);
-void progress_line_show(progress_line *self, const p2p_round_figures *f);
+void progress_line_show(progress_line *self, const p2p_round_metrics *f);
 void progress_line_end(progress_line *self);
 
 /** Print "  accuracy 97.1 %  validation loss 0.093 (accuracy 96.5 %)", without the numbers that are NaN. */

@@ -45,7 +45,7 @@ typedef struct {
     const failed_sites *failed;
     site_shares shares;
     slow_links slow; /* borrowed */
-    p2p_round_figures last;
+    p2p_round_metrics last;
     p2p_end end;
     const char *choice;     /* result and reason of --method auto; "": the user has named the method */
     p2p_text solver_notice; /* see p2p_swarm_solver_notice */
@@ -69,8 +69,8 @@ json_t *run_verdict_json(const p2p_verdict_record *verdict, const failed_sites *
 const char *run_end_name(p2p_end end);
 
 /** The object of one line of run.jsonl. */
-json_t *run_round_json(const p2p_round_figures *f, const failed_sites *failed);
-void run_print_round(FILE *out, const p2p_round_figures *f, const failed_sites *failed);
+json_t *run_round_json(const p2p_round_metrics *f, const failed_sites *failed);
+void run_print_round(FILE *out, const p2p_round_metrics *f, const failed_sites *failed);
 /** The lines of an earlier run's file, if there is one, up to the round `last`. */
 void run_keep_rounds(FILE *out, const char *path, uint32_t last);
 void run_print_json(const run_outcome *outcome);

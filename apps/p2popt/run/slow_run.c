@@ -78,11 +78,11 @@ static double
 spectral_gap(p2p_swarm *swarm)
 {
     const p2p_topology *topology;
-    p2p_topology_figures figures;
+    p2p_topology_metrics metrics;
 
-    if (p2p_swarm_topology(swarm, &topology) != P2P_OK || p2p_topology_measure(topology, &figures) != P2P_OK)
+    if (p2p_swarm_topology(swarm, &topology) != P2P_OK || p2p_topology_measure(topology, &metrics) != P2P_OK)
         return NAN;
-    return figures.gap;
+    return metrics.gap;
 }
 
 /* x and q have the shape of the compressor. The test vectors are Gaussian. */

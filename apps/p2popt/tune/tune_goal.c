@@ -33,7 +33,7 @@ accuracy_at(const tune_goal *self, const double *x)
 
 /* No node has the mean. The mean of f over the iterates is at most `spread` above f at the mean. */
 double
-tune_goal_measure(const tune_goal *self, const p2p_round_figures *round)
+tune_goal_measure(const tune_goal *self, const p2p_round_metrics *round)
 {
     const double spread = self->smoothness / 2 * pow(round->consensus_distance, 2) / (double)round->nodes;
 

@@ -27,7 +27,7 @@ void tune_goal_close(tune_goal *self);
 /** Returns the name of the measure, such as "f - f*". */
 const char *tune_goal_name(const tune_goal *self);
 /** Returns the measure after a round, or NaN. */
-double tune_goal_measure(const tune_goal *self, const p2p_round_figures *round);
+double tune_goal_measure(const tune_goal *self, const p2p_round_metrics *round);
 /** Returns true if the measure meets the target. */
 bool tune_goal_is_met(const tune_goal *self, double measure);
 

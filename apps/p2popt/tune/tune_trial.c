@@ -31,7 +31,7 @@ decide(watch *self, trial_end end)
 }
 
 static bool
-has_reached(const watch *self, const p2p_round_figures *round)
+has_reached(const watch *self, const p2p_round_metrics *round)
 {
     p2p_end end;
 
@@ -43,7 +43,7 @@ has_reached(const watch *self, const p2p_round_figures *round)
 }
 
 static void
-on_round(void *user, const p2p_round_figures *round)
+on_round(void *user, const p2p_round_metrics *round)
 {
     watch *self = user;
     tune_trial *trial = self->trial;

@@ -22,7 +22,7 @@ typedef struct p2p_monitor p2p_monitor;
 
 /** Statistics of a round that all running nodes have reported. Unknown values are NaN. */
 typedef struct {
-    size_t size;               /* sizeof(p2p_round_figures) of the library */
+    size_t size;               /* sizeof(p2p_round_metrics) of the library */
     uint32_t round, resumed;   /* as in p2p_report */
     size_t nodes;              /* number of nodes that reported this round */
     size_t absent;             /* number of absent neighbours, summed over these nodes */
@@ -41,10 +41,10 @@ typedef struct {
      * no_better_than is computed from the objective if there is one.
      */
     p2p_verdict_record verdict;
-} p2p_round_figures;
+} p2p_round_metrics;
 
 /** Called for each complete round, in ascending order. It must not call p2p_monitor_report. */
-typedef void p2p_monitor_fn(void *user, const p2p_round_figures *figures);
+typedef void p2p_monitor_fn(void *user, const p2p_round_metrics *metrics);
 
 /** The settings of a monitor, for p2p_monitor_new. */
 typedef struct {
@@ -83,7 +83,7 @@ P2P_API p2p_status p2p_monitor_report(p2p_monitor *self, const p2p_report *repor
  * Return the statistics of the latest complete round, which are owned by self and overwritten by later reports.
  * `nodes` and `round` are 0 until a round is complete. Once all nodes have ended, the statistics describe the result.
  */
-P2P_API const p2p_round_figures *p2p_monitor_last(const p2p_monitor *self);
+P2P_API const p2p_round_metrics *p2p_monitor_last(const p2p_monitor *self);
 
 /**
  * Get the result of the run.

@@ -84,7 +84,7 @@ typedef struct {
     double beta;               /* 1 - lambda_n = largest eigenvalue of I - W */
     /** gap and beta of the static undirected graph of all edges that may ever be used. */
     double static_gap, static_beta;
-} p2p_topology_figures;
+} p2p_topology_metrics;
 
 /**
  * Compute the extreme eigenvalues of W, the diameter and the degree statistics.
@@ -99,7 +99,7 @@ typedef struct {
  *
  * @return P2P_OK; P2P_ENOTSUP if the iteration did not converge; P2P_ENOMEM.
  */
-P2P_API p2p_status p2p_topology_measure(const p2p_topology *self, p2p_topology_figures *out);
+P2P_API p2p_status p2p_topology_measure(const p2p_topology *self, p2p_topology_metrics *out);
 
 /**
  * Find a minimum vertex cut, provided that it has at most `most` nodes. Byzantine nodes that occupy a cut can

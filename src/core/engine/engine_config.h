@@ -25,7 +25,7 @@ typedef struct {
     size_t rank;
     uint64_t seed;
     const p2p_topology *topology;
-    const p2p_topology_figures *figures; /* spectral properties; if NULL, step and gossip must not be auto */
+    const p2p_topology_metrics *metrics; /* spectral properties; if NULL, step and gossip must not be auto */
     p2p_problem *problem;
     const p2p_method *table;         /* vtable of `method` */
     const char *method, *aggregator; /* specs; aggregator NULL: mean */

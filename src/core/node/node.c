@@ -174,7 +174,7 @@ warn_of_replays(const p2p_node_config *config)
 {
     const p2pi_layout *layout = config->swarm->layout;
     const bool forwards =
-        layout->figures.diameter > 1 && p2p_topology_edges(layout->topology) >= p2p_swarm_size(config->swarm);
+        layout->metrics.diameter > 1 && p2p_topology_edges(layout->topology) >= p2p_swarm_size(config->swarm);
 
     if (!forwards || p2p_swarm_tolerated(config->swarm) == 0 || config->identity == NULL)
         return;

@@ -148,7 +148,7 @@ measure_time_scales(p2pi_miniature *self)
     P2P_TRY(first_engine(self, &P2PI_FORMULAS, &engine));
     traits = *p2pi_engine_traits_of(engine);
     p2pi_engine_destroy(&engine);
-    self->mixing = traits.uniform || p2p_topology_traits(self->config.topology) ? 1 / self->config.figures->gap : 1;
+    self->mixing = traits.uniform || p2p_topology_traits(self->config.topology) ? 1 / self->config.metrics->gap : 1;
     return measure_compressors(self);
 }
 
@@ -159,7 +159,7 @@ p2pi_miniature_open(p2pi_miniature *self, const p2pi_engine_config *swarm, doubl
     p2pi_surrogate_config single;
 
     *self = (p2pi_miniature){ .config = { .topology = swarm->topology,
-                                          .figures = swarm->figures,
+                                          .metrics = swarm->metrics,
                                           .problem = swarm->problem,
                                           .table = swarm->table,
                                           .method = swarm->method,

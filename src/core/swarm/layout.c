@@ -189,7 +189,7 @@ p2pi_layout_new(p2pi_layout **out, const p2p_swarm *swarm, const char **setting)
     if (st != P2P_OK)
         *setting = "topology";
     if (st == P2P_OK)
-        st = p2p_topology_measure(self->topology, &self->figures);
+        st = p2p_topology_measure(self->topology, &self->metrics);
     if (st == P2P_OK)
         st = check_nat(self->topology, swarm);
     if (st == P2P_OK)

@@ -10,7 +10,7 @@
 
 typedef struct {
     p2p_topology *topology;
-    p2p_topology_figures figures;
+    p2p_topology_metrics metrics;
     size_t removed; /* the first node whose key was deleted (p2p_node_update_members); SIZE_MAX: none */
     /* The spanning tree: breadth first from node 0, with neighbours in ascending order. */
     uint32_t *parent; /* the root is its own parent */

@@ -42,7 +42,7 @@ libinternal_la_SOURCES += \
 	%D%/spectrum.c \
 	%D%/topologies.def \
 	%D%/topology.c \
-	%D%/topology_figures.c \
+	%D%/topology_metrics.c \
 	%D%/topology_print.c \
 	%D%/topology_registry.c \
 	%D%/topology_rows.c \

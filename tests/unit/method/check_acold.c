@@ -173,7 +173,7 @@ START_TEST(chunks_reach_the_optimum)
 
     trial_open(&t, (trial_setup){ .topology = "ring", .nodes = 8, .problem = "quadratic:dim=64", .seed = 1 });
     config.topology = t.topology;
-    config.figures = &t.figures;
+    config.metrics = &t.metrics;
     config.smoothness = t.smoothness;
     config.convexity = t.convexity;
     ck_ok(lockstep_new(&t.swarm, &config, t.problems, NULL));
@@ -318,7 +318,7 @@ START_TEST(a_start_at_the_optimum_is_no_instability)
     for (size_t i = 0; i < t.n; i++)
         memcpy(start + i * t.d, t.optimum, t.d * sizeof *start);
     config.topology = t.topology;
-    config.figures = &t.figures;
+    config.metrics = &t.metrics;
     config.smoothness = t.smoothness;
     config.convexity = t.convexity;
     ck_ok(lockstep_new(&t.swarm, &config, t.problems, start));

@@ -349,7 +349,7 @@ START_TEST(minibatches_are_numbered_through)
     double rows[12 * 3], labels[12], x[3] = { 0 }, g[3];
     p2p_random random = p2p_random_open(5, 0, 0, P2P_STREAM_DATA);
     p2p_topology *alone;
-    p2p_topology_figures figures;
+    p2p_topology_metrics metrics;
     lockstep swarm;
     size_t idx[4], count;
 
@@ -360,9 +360,9 @@ START_TEST(minibatches_are_numbered_through)
     ck_ok(p2p_problem_new_builtin(&problem, "logistic:lambda=0.1", data, P2P_F64, 0, 1, 0));
     ck_ok(p2p_problem_new_builtin(&again, "logistic:lambda=0.1", data, P2P_F64, 0, 1, 0));
     ck_ok(p2p_topology_new(&alone, "complete", NULL, 1, 0));
-    ck_ok(p2p_topology_measure(alone, &figures));
+    ck_ok(p2p_topology_measure(alone, &metrics));
     const p2pi_engine_config config = {
-        .seed = 9, .topology = alone, .figures = &figures, .method = "dgd:step=0.2,local=2", .batch = { .samples = 4 }
+        .seed = 9, .topology = alone, .metrics = &metrics, .method = "dgd:step=0.2,local=2", .batch = { .samples = 4 }
     };
     ck_ok(lockstep_new(&swarm, &config, &problem, NULL));
     ck_ok(lockstep_rounds(&swarm, 0, 3));
@@ -396,7 +396,7 @@ START_TEST(an_engine_is_small)
     trial_open(&t, (trial_setup){ .topology = "ring", .nodes = COUNT, .problem = "quadratic:dim=50", .seed = 1 });
     ck_ok(p2pi_pool_new(&pool));
     p2pi_engine_config config = { .topology = t.topology,
-                                  .figures = &t.figures,
+                                  .metrics = &t.metrics,
                                   .method = "cold",
                                   .compressor = compressor[_i],
                                   .smoothness = t.smoothness,
@@ -428,7 +428,7 @@ START_TEST(a_node_of_a_large_swarm_is_no_larger)
     ck_ok(trial_start(&t, "cold", "qinf:bits=2"));
     before = mallinfo2().uordblks;
     ck_ok(lockstep_engine(&engine, &(p2pi_engine_config){ .topology = large,
-                                                          .figures = &t.figures,
+                                                          .metrics = &t.metrics,
                                                           .problem = t.problems[0],
                                                           .method = "cold",
                                                           .compressor = "qinf:bits=2",

@@ -28,7 +28,7 @@ start(const char *graph, p2pi_engine_config config)
 {
     trial_open(&t, (trial_setup){ .topology = graph, .nodes = NODES, .problem = "quadratic:dim=6", .seed = 1 });
     config.topology = t.topology;
-    config.figures = &t.figures;
+    config.metrics = &t.metrics;
     config.smoothness = t.smoothness;
     config.convexity = t.convexity;
     return lockstep_new(&t.swarm, &config, t.problems, NULL);

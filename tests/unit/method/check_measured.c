@@ -165,7 +165,7 @@ open_swarm(const char *topology, size_t nodes, p2p_dtype type)
     trial_close(&t);
     t = (trial){ .n = nodes, .d = DIM, .seed = 7 };
     ck_ok(p2p_topology_new(&t.topology, topology, NULL, nodes, 1));
-    ck_ok(p2p_topology_measure(t.topology, &t.figures));
+    ck_ok(p2p_topology_measure(t.topology, &t.metrics));
     for (size_t i = 0; i < nodes; i++) {
         model.first[i + 1] = ROWS * (i + 1) * (i + 1) / (nodes * nodes);
         ck_ok(p2p_problem_new_custom(&t.problems[i], &table, &model.first[i], type));
@@ -326,7 +326,7 @@ static void
 start_at(const char *method, const char *compressor, const void *points)
 {
     const p2pi_engine_config config = {
-        .topology = t.topology, .figures = &t.figures, .method = method, .compressor = compressor
+        .topology = t.topology, .metrics = &t.metrics, .method = method, .compressor = compressor
     };
 
     ck_ok(lockstep_new(&t.swarm, &config, t.problems, points));
@@ -373,7 +373,7 @@ largest_entry_after(noisy_run run)
     draw_model((model_setup){ .seed = 7, .loss = SQUARES });
     open_swarm("ring", 3, P2P_F64);
     const p2pi_engine_config config = { .topology = t.topology,
-                                        .figures = &t.figures,
+                                        .metrics = &t.metrics,
                                         .method = run.method,
                                         .compressor = "identity",
                                         .noisy_rounds = 300 };
@@ -454,7 +454,7 @@ START_TEST(a_range_that_shrinks_too_fast_widens)
     for (size_t i = 0; i < t.n && _i == 2; i++)
         start[i][0] = 1000;
     config.topology = t.topology;
-    config.figures = &t.figures;
+    config.metrics = &t.metrics;
     config.smoothness = t.smoothness;
     config.convexity = t.convexity;
     ck_ok(lockstep_new(&t.swarm, &config, t.problems, start));

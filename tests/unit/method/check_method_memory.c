@@ -92,14 +92,14 @@ close_problems(void)
 static p2p_status
 start(const char *method, const char *graph, const char *compressor, size_t batch)
 {
-    p2p_topology_figures figures;
+    p2p_topology_metrics metrics;
     p2p_status st = p2p_topology_new(&topology, graph, NULL, NODES, 1);
 
-    if (st != P2P_OK || (st = p2p_topology_measure(topology, &figures)) != P2P_OK)
+    if (st != P2P_OK || (st = p2p_topology_measure(topology, &metrics)) != P2P_OK)
         return st;
     return lockstep_new(&swarm,
                         &(p2pi_engine_config){ .topology = topology,
-                                               .figures = &figures,
+                                               .metrics = &metrics,
                                                .method = method,
                                                .compressor = compressor,
                                                .smoothness = 20,
@@ -208,12 +208,12 @@ START_TEST(an_engine_allocates_the_vectors_of_its_method)
         { "cold:step=0.1", "ring", 6 }, /* and a dual vector of each edge, and their sum */
         { "cold:step=0.1", "complete", 8 },
     };
-    p2p_topology_figures figures;
-    p2pi_engine_config config = { .figures = &figures, .method = rows[_i].method, .compressor = "identity" };
+    p2p_topology_metrics metrics;
+    p2pi_engine_config config = { .metrics = &metrics, .method = rows[_i].method, .compressor = "identity" };
     double growth;
 
     ck_ok(p2p_topology_new(&topology, rows[_i].topology, NULL, NODES, 1));
-    ck_ok(p2p_topology_measure(topology, &figures));
+    ck_ok(p2p_topology_measure(topology, &metrics));
     config.topology = topology;
     growth = (double)bytes_of_engine(config, ENTRIES + 1024) - (double)bytes_of_engine(config, ENTRIES);
     ck_assert_double_eq_tol(growth / (1024 * sizeof(float)), 6 + rows[_i].more, 0.1);

@@ -107,7 +107,7 @@ START_TEST(unknown_constants_are_asked_for)
     ck_fails(trial_start(&t, "nids", "identity"), P2P_EINVAL,
              "method \"nids\": step=auto needs the smoothness constant L");
     ck_ok(trial_start(&t, "cold:step=0.1", "topk:k=2"));
-    memset(&t.figures, 0, sizeof t.figures);
+    memset(&t.metrics, 0, sizeof t.metrics);
     ck_fails(trial_start(&t, "cold:step=0.1", "topk:k=2"), P2P_EINVAL, "gossip=auto needs the spectral gap of W");
     ck_ok(trial_start(&t, "cold:step=0.1,gossip=0.2", "topk:k=2"));
 }
@@ -120,7 +120,7 @@ END_TEST
  */
 START_TEST(automatic_values_are_those_of_the_rules)
 {
-    const double L = t.smoothness, mu = t.convexity, g = t.figures.gap, beta = t.figures.beta;
+    const double L = t.smoothness, mu = t.convexity, g = t.metrics.gap, beta = t.metrics.beta;
     double gossip = 0.2 / beta, dual = 0.1 * gossip;
 
     ck_assert_double_eq_tol(beta, 4.0 / 3, 1e-12);
@@ -280,7 +280,7 @@ START_TEST(starting_points_are_checked)
 {
     double x[20] = { 0 };
     p2pi_engine_config config = { .topology = t.topology,
-                                  .figures = &t.figures,
+                                  .metrics = &t.metrics,
                                   .problem = t.problems[0],
                                   .method = "dgd:step=0.1",
                                   .start = { x, 19, P2P_F64 } };

@@ -28,7 +28,7 @@ enum { NODES = 4, LAYERS = 64, WIDTH = 8, DIM = LAYERS * WIDTH, ROUNDS = 8 };
 
 static p2p_problem *problems[NODES];
 static p2p_topology *topology;
-static p2p_topology_figures figures;
+static p2p_topology_metrics metrics;
 static lockstep one, other;
 static size_t gradients;
 static double spoilt; /* added to entry 3 of each gradient */
@@ -86,9 +86,9 @@ static p2pi_engine_config
 on(const char *graph, const char *method, const char *compressor)
 {
     ck_ok(p2p_topology_new(&topology, graph, NULL, NODES, 1));
-    ck_ok(p2p_topology_measure(topology, &figures));
+    ck_ok(p2p_topology_measure(topology, &metrics));
     return (p2pi_engine_config){ .topology = topology,
-                                 .figures = &figures,
+                                 .metrics = &metrics,
                                  .problem = problems[0],
                                  .method = method,
                                  .compressor = compressor,

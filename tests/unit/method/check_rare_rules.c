@@ -78,7 +78,7 @@ open_swarm(const char *topology, size_t nodes)
     trial_close(&t);
     t = (trial){ .n = nodes, .d = DIM, .seed = 7 };
     ck_ok(p2p_topology_new(&t.topology, topology, task.mixing, nodes, 1));
-    ck_ok(p2p_topology_measure(t.topology, &t.figures));
+    ck_ok(p2p_topology_measure(t.topology, &t.metrics));
     for (size_t i = 0; i < nodes; i++) {
         ck_ok(p2p_problem_new_custom(&t.problems[i], &table, &task.calls[i], task.type));
         sum += task.weight[i] * task.centre[i];
@@ -92,7 +92,7 @@ static void
 start_with(p2pi_engine_config config, const void *points)
 {
     config.topology = t.topology;
-    config.figures = &t.figures;
+    config.metrics = &t.metrics;
     config.compressor = "identity";
     lockstep_clear(&t.swarm);
     ck_ok(lockstep_new(&t.swarm, &config, t.problems, points));

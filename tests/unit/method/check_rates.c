@@ -229,7 +229,7 @@ START_TEST(automatic_parameters_converge)
     trial t;
 
     open_on_graph(&t, graph);
-    if (strcmp(rows[row].method, "d2") == 0 && t.figures.lambda_n <= -1.0 / 3 + 1e-9)
+    if (strcmp(rows[row].method, "d2") == 0 && t.metrics.lambda_n <= -1.0 / 3 + 1e-9)
         ck_fails(trial_start(&t, "d2", "identity"), P2P_ENOTSUP, "above -1/3");
     else {
         ck_ok(trial_start(&t, rows[row].method, rows[row].compressor));

@@ -94,11 +94,11 @@ start(const char *method, const char *aggregator)
 
     t = (trial){ .n = NODES, .d = DIM, .seed = 7 };
     ck_ok(p2p_topology_new(&t.topology, "complete", NULL, NODES, 1));
-    ck_ok(p2p_topology_measure(t.topology, &t.figures));
+    ck_ok(p2p_topology_measure(t.topology, &t.metrics));
     for (size_t i = 0; i < NODES; i++)
         ck_ok(p2p_problem_new_custom(&t.problems[i], &table, &task.calls[i], task.type));
     const p2pi_engine_config config = { .topology = t.topology,
-                                        .figures = &t.figures,
+                                        .metrics = &t.metrics,
                                         .method = method,
                                         .aggregator = aggregator,
                                         .compressor = "identity",

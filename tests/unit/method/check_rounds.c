@@ -100,7 +100,7 @@ open_uneven_graph(void)
     trial_open(&t, (trial_setup){ .topology = "complete", .nodes = 4, .problem = "quadratic:dim=20", .seed = 1 });
     p2p_topology_destroy(&t.topology);
     ck_ok(p2p_topology_from_arcs(&t.topology, 4, 6, arcs));
-    ck_ok(p2p_topology_measure(t.topology, &t.figures));
+    ck_ok(p2p_topology_measure(t.topology, &t.metrics));
 }
 
 /* Push-pull in adapt-then-combine form, for the first entry: x' = R (x - step y) and y' = C (y + g' - g). */

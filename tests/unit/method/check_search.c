@@ -159,7 +159,7 @@ factor_for(const p2p_method *table, const char *compressor)
         .size = sizeof problem, .layers = &layer, .layer_count = 1, .gradient = forbidden
     };
     p2pi_engine_config config = { .topology = t.topology,
-                                  .figures = &t.figures,
+                                  .metrics = &t.metrics,
                                   .table = table,
                                   .method = table->entry.name,
                                   .compressor = compressor,
@@ -200,7 +200,7 @@ END_TEST
 START_TEST(the_search_leaves_a_tiny_step_size)
 {
     p2pi_engine_config config = {
-        .figures = &t.figures, .method = "mcm", .compressor = "qinf:bits=3", .smoothness = 1, .convexity = 1e-3
+        .metrics = &t.metrics, .method = "mcm", .compressor = "qinf:bits=3", .smoothness = 1, .convexity = 1e-3
     };
     p2pi_factors factors;
 
@@ -221,7 +221,7 @@ END_TEST
 START_TEST(long_vectors_are_searched_on_short_ones)
 {
     p2pi_engine_config config = {
-        .figures = &t.figures, .method = "3pcv2", .compressor = "topk:k=10%", .smoothness = 1, .convexity = 1e-2
+        .metrics = &t.metrics, .method = "3pcv2", .compressor = "topk:k=10%", .smoothness = 1, .convexity = 1e-2
     };
     p2pi_factors factors[2];
 

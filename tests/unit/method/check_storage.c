@@ -122,7 +122,7 @@ START_TEST(the_state_has_its_documented_size)
                                   .floats = true,
                                   .seed = 1 });
     config.topology = t.topology;
-    config.figures = &t.figures;
+    config.metrics = &t.metrics;
     ck_ok(p2p_problem_new_builtin(&config.problem, "quadratic:dim=2500000", NULL, P2P_F32, 0, 1, 1));
     ck_ok(lockstep_engine(&engine, &config));
     for (size_t i = 0; lockstep_state_at(engine, i).data != NULL; i++)

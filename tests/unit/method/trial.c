@@ -36,7 +36,7 @@ open_graph(trial *t, const char *topology, size_t nodes)
 {
     memset(t, 0, sizeof *t);
     ck_ok(p2p_topology_new(&t->topology, topology, NULL, nodes, 1));
-    ck_ok(p2p_topology_measure(t->topology, &t->figures));
+    ck_ok(p2p_topology_measure(t->topology, &t->metrics));
     t->n = p2p_topology_size(t->topology);
     ck_assert_uint_le(t->n, TRIAL_NODES);
     t->convexity = INFINITY;
@@ -218,7 +218,7 @@ trial_start(trial *t, const char *method, const char *compressor)
     p2pi_engine_config config = {
         .seed = t->seed,
         .topology = t->topology,
-        .figures = &t->figures,
+        .metrics = &t->metrics,
         .method = text,
         .compressor = compressor,
         .aggregator = t->aggregator,

@@ -18,7 +18,7 @@ enum { TRIAL_NODES = 64, TRIAL_DIM = 64 };
 
 typedef struct {
     p2p_topology *topology;
-    p2p_topology_figures figures;
+    p2p_topology_metrics metrics;
     size_t n, d; /* nodes, and entries of x */
     p2p_data *shards[TRIAL_NODES];
     p2p_problem *problems[TRIAL_NODES];

@@ -325,7 +325,7 @@ provoke(uint32_t tick, uint32_t rank)
             send_unconfirmed(rank, i, tick / 4);
         if (machine(node->near.peers[i])->node.phase == P2PI_JOINING)
             send_models(rank, i);
-        if (node->layout->figures.diameter == 1)
+        if (node->layout->metrics.diameter == 1)
             p2pi_outbox_control(outbox, i, P2PI_MEAN, 0, NULL, 0);
         else if (node->phase < P2PI_JOINING)
             p2pi_outbox_control(outbox, i, P2PI_COLUMNS, 0, bytes,

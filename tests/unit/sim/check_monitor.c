@@ -13,11 +13,11 @@
 enum { NODES = 3, DIM = 2 };
 
 static p2p_monitor *m;
-static p2p_round_figures seen[8];
+static p2p_round_metrics seen[8];
 static size_t count;
 
 static void
-on_round(void *user, const p2p_round_figures *f)
+on_round(void *user, const p2p_round_metrics *f)
 {
     (void)user;
     ck_assert_uint_lt(count, 8);

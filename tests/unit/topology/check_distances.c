@@ -49,7 +49,7 @@ START_TEST(large_diameters_are_known_or_bounded)
 {
     const size_t n = 6000;
     uint32_t *ends = malloc(2 * n * sizeof *ends);
-    p2p_topology_figures f;
+    p2p_topology_metrics f;
     p2p_topology *t = topology_of("ring", NULL, 10000);
 
     ck_assert_uint_eq(p2p_topology_diameter(t), 5000);

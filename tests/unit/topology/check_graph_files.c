@@ -335,7 +335,7 @@ START_TEST(real_graphml_files_are_read)
         const char *file, *sample, *name;
         size_t node;
     } real[] = { { "Abilene", "sample:abilene", "Indianapolis", 10 }, { "Geant2012", "sample:geant2012", "NL", 0 } };
-    p2p_topology_figures f, g;
+    p2p_topology_metrics f, g;
     p2p_topology *t, *sample = topology_of(real[_i].sample, NULL, 0);
     char path[4096];
 

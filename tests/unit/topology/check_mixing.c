@@ -40,7 +40,7 @@ static double
 modulus(const char *spec, const char *mixing, size_t nodes)
 {
     p2p_topology *t = topology_of(spec, mixing, nodes);
-    p2p_topology_figures f;
+    p2p_topology_metrics f;
 
     ck_ok(p2p_topology_measure(t, &f));
     p2p_topology_destroy(&t);
@@ -69,7 +69,7 @@ START_TEST(lazy_moves_eigenvalues)
 {
     p2p_topology *t = topology_of(graphs[_i], "metropolis", 24),
                  *lazy = topology_of(graphs[_i], "lazy:stay=0.25", 24);
-    p2p_topology_figures f, g;
+    p2p_topology_metrics f, g;
 
     ck_ok(p2p_topology_measure(t, &f));
     ck_ok(p2p_topology_measure(lazy, &g));

@@ -152,7 +152,7 @@ END_TEST
 START_TEST(one_peer_averages_a_power_of_two_exactly)
 {
     p2p_topology *t = topology_of("one-peer", NULL, NODES), *odd = topology_of("one-peer", NULL, 12);
-    p2p_topology_figures f;
+    p2p_topology_metrics f;
 
     ck_ok(p2p_topology_measure(t, &f));
     ck_assert(f.lambda_2 == 0 && f.gap == 1 && f.beta == 1);
@@ -167,7 +167,7 @@ END_TEST
 START_TEST(the_factor_of_a_directed_ring_is_its_eigenvalue)
 {
     p2p_topology *t = topology_of("directed-ring", NULL, NODES);
-    p2p_topology_figures f;
+    p2p_topology_metrics f;
 
     ck_ok(p2p_topology_measure(t, &f));
     check_close(f.lambda_2, cos(acos(-1) / NODES), 1e-3);
@@ -182,7 +182,7 @@ START_TEST(the_factor_of_drawn_rounds_is_their_mean_square)
     p2p_topology *t = topology_of(specs[_i], NULL, NODES);
     unsigned char sends[NODES][NODES];
     double W[NODES][NODES], left = 0, x[NODES], square = 0;
-    p2p_topology_figures f;
+    p2p_topology_metrics f;
 
     ck_ok(p2p_topology_measure(t, &f));
     /*
@@ -231,7 +231,7 @@ START_TEST(files_take_turns)
     char a[32], b[32], spec[128];
     unsigned char sends[NODES][NODES];
     double W[NODES][NODES];
-    p2p_topology_figures f;
+    p2p_topology_metrics f;
     p2p_topology *t;
 
     write_graph(a, "0 1\n2 3\n");

@@ -72,7 +72,7 @@ START_TEST(one_and_two_nodes_work_everywhere)
     for (size_t g = 0; (entry = p2pi_topology_entry(g)) != NULL; g++)
         for (size_t n = 1; n <= 2 && is_generated(entry); n++) {
             p2p_topology *t = topology_of(entry->name, NULL, n);
-            p2p_topology_figures f;
+            p2p_topology_metrics f;
 
             ck_assert_uint_eq(p2p_topology_size(t), n);
             ck_assert_uint_eq(p2p_topology_edges(t), n - 1);

@@ -9,10 +9,10 @@
 #include <p2popt/internal/topology_details.h>
 #include <stdlib.h>
 
-static p2p_topology_figures
+static p2p_topology_metrics
 measure(const char *spec, const char *mixing, size_t nodes)
 {
-    p2p_topology_figures f;
+    p2p_topology_metrics f;
     p2p_topology *t = topology_of(spec, mixing, nodes);
 
     ck_ok(p2p_topology_measure(t, &f));
@@ -21,11 +21,11 @@ measure(const char *spec, const char *mixing, size_t nodes)
 }
 
 /* Builds a ring from an edge list, so that the library cannot use its closed form for the eigenvalues. */
-static p2p_topology_figures
+static p2p_topology_metrics
 measure_ring_edges(size_t nodes)
 {
     uint32_t *ends = malloc(2 * nodes * sizeof *ends);
-    p2p_topology_figures f;
+    p2p_topology_metrics f;
     p2p_topology *t;
 
     for (size_t i = 0; i < nodes; i++) {
@@ -66,7 +66,7 @@ START_TEST(lapack_finds_the_ring)
     static const size_t sizes[] = { 3, 4, 7, 100, 301 };
 
     for (size_t s = 0; s < sizeof sizes / sizeof *sizes; s++) {
-        p2p_topology_figures f = measure_ring_edges(sizes[s]), known = measure("ring", NULL, sizes[s]);
+        p2p_topology_metrics f = measure_ring_edges(sizes[s]), known = measure("ring", NULL, sizes[s]);
 
         check_close(f.gap, known.gap, 1e-14);
         check_close(f.beta, known.beta, 1e-14);
@@ -77,7 +77,7 @@ END_TEST
 /* The gap is only about 1e-6 in a spectrum of width 4/3, but must still have eight correct digits. */
 START_TEST(lanczos_finds_a_long_ring)
 {
-    p2p_topology_figures f = measure_ring_edges(4000);
+    p2p_topology_metrics f = measure_ring_edges(4000);
 
     check_close(f.gap, ring_gap(4000), 1e-8 * f.gap);
     check_close(f.beta, 4.0 / 3, 1e-9);
@@ -90,13 +90,13 @@ START_TEST(regular_graphs_have_their_closed_forms)
     static const size_t sides[] = { 4, 10, 50 }, dims[] = { 1, 3, 7, 11 };
 
     for (size_t s = 0; s < sizeof sides / sizeof *sides; s++) {
-        p2p_topology_figures f = measure("torus", NULL, sides[s] * sides[s]);
+        p2p_topology_metrics f = measure("torus", NULL, sides[s] * sides[s]);
 
         check_close(f.gap, 2.0 / 5 * (1 - cos(2 * M_PI / (double)sides[s])), 1e-10);
         check_close(f.beta, 8.0 / 5, 1e-10);
     }
     for (size_t d = 0; d < sizeof dims / sizeof *dims; d++) {
-        p2p_topology_figures f = measure("hypercube", NULL, (size_t)1 << dims[d]);
+        p2p_topology_metrics f = measure("hypercube", NULL, (size_t)1 << dims[d]);
         double dim = (double)dims[d];
 
         check_close(f.gap, 2 / (dim + 1), 1e-12);
@@ -113,7 +113,7 @@ END_TEST
 /* The barbell consists of two cliques of 6 nodes, with 15 edges each, and one edge between them. */
 START_TEST(lambdas_are_one_less)
 {
-    p2p_topology_figures f = measure("barbell", NULL, 12);
+    p2p_topology_metrics f = measure("barbell", NULL, 12);
 
     check_close(f.lambda_2, 1 - f.gap, 0);
     check_close(f.lambda_n, 1 - f.beta, 0);
@@ -140,7 +140,7 @@ static const struct {
 
 START_TEST(sample_graphs_match_the_reference_values)
 {
-    p2p_topology_figures f;
+    p2p_topology_metrics f;
     p2p_topology *t;
     char spec[64];
 

@@ -47,7 +47,7 @@ make(size_t call, p2p_topology **t)
 
 START_TEST(every_allocation_may_fail)
 {
-    p2p_topology_figures figures;
+    p2p_topology_metrics metrics;
     p2p_topology *t = NULL;
     p2p_status st = P2P_ENOMEM;
     long n;
@@ -73,7 +73,7 @@ START_TEST(every_allocation_may_fail)
     }
     ck_assert_int_gt(n, 5);
     failing_memory_after(0);
-    st = p2p_topology_measure(t, &figures);
+    st = p2p_topology_measure(t, &metrics);
     failing_memory_after(-1);
     /* A ring's eigenvalues need no memory. */
     ck_assert(st == P2P_ENOMEM || (st == P2P_OK && strcmp(p2p_topology_spec(t), "ring") == 0));

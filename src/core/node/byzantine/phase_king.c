@@ -60,7 +60,7 @@ p2pi_phase_king_exchange(p2pi_phase_king *self, const p2pi_ballot *b)
     const uint32_t exchange = b->own->exchange, king = exchange / 2 - 1;
     bool equal = true;
 
-    P2PI_ASSERT(b->node->layout->figures.diameter == 1);
+    P2PI_ASSERT(b->node->layout->metrics.diameter == 1);
     if (exchange == 1)
         return false;
     P2PI_ASSERT(king <= b->node->tolerated); /* one of f + 1 kings is honest */

@@ -141,7 +141,7 @@ confirmed_numbers(p2pi_proposals *self, unsigned phase, const p2pi_numbers *own)
 static p2pi_numbers
 final_numbers(const p2pi_proposals *self, unsigned phase, const p2pi_numbers *own, p2pi_numbers result)
 {
-    const bool shares_smoothness = phase == 0 && self->node->layout->figures.diameter == 1;
+    const bool shares_smoothness = phase == 0 && self->node->layout->metrics.diameter == 1;
 
     for (size_t i = 0; i < self->node->near.degree; i++)
         if (proposal_of(self, i, phase, own) != NULL && is_adopted(self, i, phase))
@@ -216,7 +216,7 @@ static bool
 close_exchange(p2pi_proposals *self, bool has_timed_out)
 {
     const p2pi_node_state *node = self->node;
-    const size_t diameter = node->layout->figures.diameter;
+    const size_t diameter = node->layout->metrics.diameter;
     const p2pi_proposal *own = self->ballot.own;
 
     /* The root of a star finishes after one exchange. A worker needs a second one, to receive the root's result. */

@@ -186,7 +186,7 @@ p2pi_stalls_take(p2pi_stalls *self, const p2pi_node_message *message, const p2pi
 static double
 free_lag(const p2pi_node_state *node)
 {
-    return node->layout->figures.diameter == 1 && node->waiting > 0 ? queued_free_lag : 1;
+    return node->layout->metrics.diameter == 1 && node->waiting > 0 ? queued_free_lag : 1;
 }
 
 /*

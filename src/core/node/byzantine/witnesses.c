@@ -25,7 +25,7 @@ needed(const p2pi_node_state *node)
 static size_t
 claim_exchanges(const p2pi_node_state *node)
 {
-    return 1 + 2 * node->layout->figures.diameter;
+    return 1 + 2 * node->layout->metrics.diameter;
 }
 
 /*
@@ -37,7 +37,7 @@ objection_exchanges(const p2pi_node_state *node)
 {
     const size_t longest = (p2p_swarm_size(node->swarm) - 2) / (node->tolerated + 1) + 1;
 
-    return 1 + MAX(node->layout->figures.diameter, MIN(longest, OBJECTION_EXCHANGES_MAX));
+    return 1 + MAX(node->layout->metrics.diameter, MIN(longest, OBJECTION_EXCHANGES_MAX));
 }
 
 /*

@@ -95,7 +95,7 @@ p2pi_straggler_exchanges(const p2pi_straggler *self, size_t i)
 static bool
 knows_usual(const p2pi_straggler *self)
 {
-    return !isnan(self->began) && self->node->round > self->node->layout->figures.diameter;
+    return !isnan(self->began) && self->node->round > self->node->layout->metrics.diameter;
 }
 
 /*

@@ -45,10 +45,10 @@ typedef struct {
     p2pi_curvature_probes *probes;         /* NULL: no check measures the curvature */
     p2pi_row_norm_probes *vi;              /* of this point, or NULL. The owner sets it after p2pi_check_sums_begin */
     double given_value;                    /* loss at the point, from an application-driven loop; NaN: none */
-    struct p2pi_jacobian_probes *jacobian; /* to be measured at this point, or NULL. Set like `game` */
+    struct p2pi_jacobian_probes *jacobian; /* to be measured at this point, or NULL. Set like `vi` */
     p2pi_noise_trial trial;                /* begins with the first repeat. The owner provides `at_probe` */
     p2pi_check_need need;
-    bool ignores_mu;   /* the declared strong convexity is no evidence. Set like `game` */
+    bool ignores_mu;   /* the declared strong convexity is no evidence. Set like `vi` */
     bool is_newton;    /* the point belongs to a Newton attempt, and has no probes except for `jacobian` */
     bool waits;        /* P2PI_CHECKS_DELAY_CYCLES: early checks skip the curvature, so a residual may end the run */
     bool measures;     /* the curvature is probed at this point */

@@ -216,7 +216,7 @@ p2pi_check_take_precond(p2pi_checker *self, p2pi_node_message *message, const p2
     /* The node would answer such a request with its Hessian. Test: a_request_for_the_hessian_is_refused. */
     if (head.asks_hessian && !p2pi_run_has(self->node, P2PI_SECOND_ORDER))
         return false;
-    /* A variational inequality (self->game) has no Hessian. */
+    /* A variational inequality has no Hessian. */
     if (!p2pi_precond_is_valid(bytes, self->node->dim, has_matrix) || (head.asks_hessian && self->vi != NULL))
         return false;
     if (p2pi_precond_is_newer(*self->precond.head, head))

@@ -230,8 +230,8 @@ p2pi_continuous_is_foreign(const p2pi_machine *self, const p2pi_welcome *welcome
 
 /*
  * Returns the model to start from. The saved model is not used after a removal: the removed member may have forged
- * one from which no method recovers. The fallback, service.start, is the x_0 of an application-driven loop, and empty
- * for other nodes.
+ * one from which no method recovers. The fallback, continuous.start, is the x_0 of an application-driven loop, and
+ * empty for other nodes.
  */
 p2p_view
 p2pi_continuous_model(const p2pi_machine *self)

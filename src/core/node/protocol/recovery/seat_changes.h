@@ -1,5 +1,5 @@
 /*
- * Applies dynamic membership changes. A signed peer record (a "card", membership/peer_record_exchange.h) can remove a
+ * Applies dynamic membership changes. A signed peer record (membership/peer_record_exchange.h) can remove a
  * member or add one while the swarm is running. Every component must then forget the seat's previous occupant, so
  * that the next one does not inherit its state. PROTOCOL.md: "Failure and rejoin".
  */

@@ -3,7 +3,7 @@
  * result. After the last round, or a stop, extra hops therefore carry the final check, which gives every node the
  * mean model (checker.h). The method's own model is untouched, so a resumed run is unaffected.
  *
- * In each hop, a node sends an empty keep-alive vector (a "beat") and waits for those of its neighbours. Failures are
+ * In each hop, a node sends an empty keep-alive vector and waits for those of its neighbours. Failures are
  * thus detected as in a round, and the check restarts on the new tree. If the run waits for absent sites, the check
  * is suspended instead, and edges are restored between hops. PROTOCOL.md: "The final check".
  */

@@ -18,9 +18,9 @@ measure_schedule(const p2p_topology *self, double *gap, double *beta)
 }
 
 p2p_status
-p2p_topology_measure(const p2p_topology *self, p2p_topology_figures *out)
+p2p_topology_measure(const p2p_topology *self, p2p_topology_metrics *out)
 {
-    p2p_topology_figures f = { .nodes = self->nodes, .edges = self->edges, .gap = 1, .beta = 1 };
+    p2p_topology_metrics f = { .nodes = self->nodes, .edges = self->edges, .gap = 1, .beta = 1 };
 
     if (self->nodes > 1)
         P2P_TRY(p2pi_topology_spectrum(self, false, &f.gap, &f.beta));
