@@ -21,6 +21,11 @@ check "a continued line" becomes a.sh 'p2popt tune \
     --goal gap=1e-3'
 check "values" becomes a.sh 'p2popt init --rounds never --own-entries=allow' \
     'p2popt init --rounds unlimited --allow-unprotected-variables=yes'
+check "values before other words" becomes a.sh 'p2popt run --rounds never t.csv # the rounds never end' \
+    'p2popt run --rounds unlimited t.csv # the rounds never end'
+check "also in C" becomes a.c 'c.settings = "patience=never rounds=never topology=ring";' \
+    'c.settings = "straggler-timeout=none rounds=unlimited topology=ring";'
+check "a command in a variable is listed" lists a.sh '"$P" solve t.csv' 'a.sh:1: if this is a command of p2popt, write reference'
 check "a swarm file" becomes a.yaml 'seats: 4
 rounds: never
 nodes: 2' 'max-nodes: 4
