@@ -76,10 +76,10 @@ typedef struct {
     const p2p_array *arrays; /* the weights as doubles, in the order given under p2p_model_kind */
     size_t array_count;
     p2p_outcome outcome; /* of the training run; P2P_NO_OUTCOME if it failed or the model does not say */
+    p2p_end end;         /* why the training ended; P2P_END_NONE if unknown */
     size_t failed_sites, unconfirmed_sites; /* the lengths of these two lists in the file; see p2popt-results(5) */
     const char *const *warnings;            /* about heterogeneous columns and excluded sites */
     size_t warning_count;
-    p2p_end end; /* why the training ended; P2P_END_NONE if unknown */
 } p2p_model_info;
 
 /** Return the contents of a model. The result and everything that it points to belong to the model. */

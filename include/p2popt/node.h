@@ -11,8 +11,8 @@
  * pthread_cancel takes effect between two units of work and leaves the node usable.
  *
  * Callbacks and other threads may call p2p_node_set_app_state, p2p_node_get_app_state, p2p_node_mean,
- * p2p_node_update_members and p2p_node_end. A call from another thread blocks until the current unit of work is
- * complete.
+ * p2p_node_update_members, p2p_node_end, p2p_node_verdict, p2p_node_diagnostics and p2p_node_health. A call from
+ * another thread blocks until the current unit of work is complete.
  *
  * Functions that return a status return P2P_EINVAL if a required pointer is NULL.
  */
@@ -70,6 +70,7 @@ typedef struct {
     /**
      * With P2P_EVENT_GRADIENT: the number of the minibatch to use. Requests with the same number must use the same
      * samples, because some methods evaluate one minibatch at several points. UINT32_MAX requests the full gradient.
+     * An application without minibatches, as an explicit `batch` of 0 declares, ignores this number.
      */
     uint32_t batch_index;
     /**
@@ -315,7 +316,8 @@ P2P_API p2p_status p2p_node_new_from_files(p2p_node **out, const char *swarm_fil
  *
  * A neighbour that is silent for `round-timeout` is treated as failed, and the run continues. A callback that fails
  * or returns a non-finite gradient ends only this node, whereas divergence ends all nodes, except in continuous mode
- * with convergence checks.
+ * with convergence checks. Nodes that refuse a neighbour because its configuration differs may log a warning and keep
+ * waiting, up to `connect-timeout`, so that it can be corrected and restarted.
  *
  * Some problems use BLAS, whose thread count the library leaves to the application. Limit it to one, for example with
  * openblas_set_num_threads(1), so that nodes on the same machine do not slow each other down and results do not
@@ -351,14 +353,15 @@ P2P_API int p2p_node_fd(p2p_node *self);
 /**
  * Submit a gradient and run the node until it needs the next one or ends. This function requires an
  * application-driven loop; see p2p_loop_config. If no gradient has been requested, as on the first call, none is
- * submitted. The node accepts a gradient that is not finite if it can reject the point instead, as with most probes.
+ * submitted. The node accepts a gradient that is not finite if it can reject the point instead, as with most probes,
+ * so the error can come several rounds after the first such gradient.
  *
  * @param seconds the timeout, from 0 to INFINITY. A stage that has already started is completed.
  * @param event as for p2p_node_step. It may be NULL, in which case calls after the end of the run return P2P_EINVAL.
  * @return P2P_OK with P2P_EVENT_GRADIENT or a normal P2P_EVENT_END; P2P_EAGAIN if the gradient was accepted but the
  *     timeout expired, so call again; P2P_ENONFINITE if the gradient was rejected because it is not finite, in
- *     which case the event repeats the request; P2P_EINVAL if the call was invalid. If event->end is P2P_END_FAILED, the status is
- *     a fatal error as for p2p_node_run.
+ *     which case the event repeats the request; P2P_EINVAL if the call was invalid. If event->end is P2P_END_FAILED,
+ *     the status is a fatal error as for p2p_node_run.
  */
 P2P_API p2p_status p2p_node_next(p2p_node *self, double seconds, p2p_event *event);
 

@@ -113,7 +113,7 @@ P2P_API p2p_status p2p_problem_new_custom(p2p_problem **out, const p2p_problem_d
 /** Free a problem and set the pointer to NULL. *self may be NULL. */
 P2P_API void p2p_problem_destroy(p2p_problem **self);
 
-/** Return the dimension of x, summed over all layers. */
+/** Return the dimension of x, summed over all layers. For a coupled problem, see p2p_problem_new_coupled instead. */
 P2P_API size_t p2p_problem_dim(const p2p_problem *self);
 
 #ifdef __cplusplus

@@ -113,12 +113,14 @@ typedef struct {
 
 /**
  * Solve a problem as one node of a swarm. Every node calls this function with its own key and gradient, and blocks
- * until the run ends.
+ * until the run ends. If one node has a different problem or settings, the others may log a warning and wait for it to
+ * be corrected and restarted, for up to `connect-timeout`.
  *
  * @param swarm_file the configuration written by p2popt-init(1).
  * @param key_file this node's secret key. The position of its public key in the configuration determines the rank.
  * @param x problem->dim doubles: a finite initial point on entry, and the result after P2P_OK. All nodes start from
  *     node 0's point, projected onto the feasible set; libp2popt(3) has the exceptions. After an error, x is unchanged.
+ *     A minimisation that has not converged may return an earlier point than its last iterate, even the initial one.
  * @param verdict receives the termination status. The caller must set verdict->size. After any error other than an
  *     invalid verdict->size, `success` is 0 and `message` repeats the error, so testing `success` alone is enough.
  *     The counts are then 0.

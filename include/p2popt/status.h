@@ -48,8 +48,8 @@ P2P_API const char *p2p_status_text(p2p_status status);
  * Return the message of the calling thread's most recent error. It typically names the offending value, where it came
  * from, and what was expected.
  *
- * The string belongs to the library and is valid until the next error on this thread. It is never NULL, and is empty
- * if no error has occurred.
+ * Like errno, it is meaningful only after a call has failed, because a successful call may also change it. The string
+ * is never NULL, and belongs to the library, which overwrites it with the next message on this thread.
  */
 P2P_API const char *p2p_last_error(void);
 
