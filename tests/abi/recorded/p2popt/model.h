@@ -26,10 +26,10 @@ typedef struct {
     const p2p_array *arrays;
     size_t array_count;
     p2p_outcome outcome;
+    p2p_end end;
     size_t failed_sites, unconfirmed_sites;
     const char *const *warnings;
     size_t warning_count;
-    p2p_end end;
 } p2p_model_info;
 P2P_API const p2p_model_info *p2p_model_describe(const p2p_model *self);
 typedef struct {
