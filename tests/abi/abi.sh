@@ -60,7 +60,12 @@ check "a member in the middle is refused" refuses verdict.h 's/double tolerance;
     "p2p_verdict.tolerance at byte 32 is missing"
 cannot_be_recorded() { cp -R "$recorded" copy && chmod -R u+w copy && ! abi record include copy && diff -r "$recorded" copy; }
 check "and cannot be recorded" cannot_be_recorded
-check "a member in the padding is refused" refuses model.h 's/^} p2p_model_info;/int added;\n&/' "is within the recorded struct"
+# No recorded struct ends with padding, so a first int creates some.
+refuses_in_padding() {
+    edit model.h 's/^} p2p_model_info;/int first;\n&/' && mv include padded &&
+        (recorded=$PWD/padded && refuses model.h 's/^} p2p_model_info;/int added;\n&/' "is within the recorded struct")
+}
+check "a member in the padding is refused" refuses_in_padding
 check "a member of a value type is refused" refuses layer.h 's/^} p2p_layer;/double added;\n&/' "has no member \`size\`"
 check "a changed parameter is refused" refuses node.h \
     's/p2p_node_submit_layer(p2p_node \*self, size_t/p2p_node_submit_layer(p2p_node *self, int/' p2p_node_submit_layer
