@@ -14,7 +14,7 @@ p2pi_zmq_server_secure(p2pi_zmq_server *self, const p2p_identity *identity, bool
         return p2p_fail(P2P_ENOMEM, "no memory for a CURVE server");
     P2P_TRY(p2pi_zap_open(&self->zap, self->context, self->budgets, is_open));
     if (!p2pi_zmq_set(self->router, ZMQ_CURVE_SERVER, 1) || !p2pi_zmq_set_identity(self->router, identity) ||
-        zmq_setsockopt(self->router, ZMQ_ZAP_DOMAIN, "p2popt", 6) != 0 || !p2pi_zmq_read_always(self->router))
+        !p2pi_zmq_read_always(self->router))
         return p2p_fail(P2P_EIO, "ZeroMQ cannot be a CURVE server: %s", zmq_strerror(zmq_errno()));
     return p2pi_guard_start(&self->guard, &(p2pi_guard_config){ .context = self->context,
                                                                 .router = self->router,
