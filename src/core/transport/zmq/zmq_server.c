@@ -3,6 +3,19 @@
 
 #include "core/transport/zmq/zmq_socket.h"
 
+/*
+ * With a ZAP domain, ZeroMQ refuses ZMTP 1.0 and 2.0 even without CURVE. It would take most junk for ZMTP 1.0, and
+ * abort if the first frame arrived while the socket is closing. Test: bytes_that_are_no_zeromq_do_no_harm.
+ */
+bool
+p2pi_zmq_server_open(p2pi_zmq_server *self, const char *endpoint, size_t bound, double linger)
+{
+    static const char domain[] = "p2popt";
+
+    self->router = p2pi_zmq_socket(self->context, ZMQ_ROUTER, endpoint, bound, linger);
+    return self->router != NULL && zmq_setsockopt(self->router, ZMQ_ZAP_DOMAIN, domain, sizeof domain - 1) == 0;
+}
+
 p2p_status
 p2pi_zmq_server_secure(p2pi_zmq_server *self, const p2p_identity *identity, bool is_open, uint64_t backlog,
                        size_t clients)
