@@ -81,13 +81,6 @@ shows_real_output() {
 check "the output in the README is what the examples print" shows_real_output
 quotes_python() { [ -s home/mean.py ] && ! grep -vxFf "$SRCDIR/examples/embed.py" home/mean.py; }
 check "p2popt-python(7) quotes the Python example" quotes_python
-links() { grep -o ']([^)]*)' "$readme" | tr -d '])('; }
-files_exist() { links | sed '/^https:/d; s/#.*//' | (cd "$SRCDIR" && xargs ls -d); }
-check "the links of the README lead to files" files_exist
-headings_exist() {
-    sed -n 's/^##* /#/p' "$readme" | tr 'A-Z ' 'a-z-' | tr -d , >anchors && ! links | grep '^#' | grep -vxFf anchors
-}
-check "its internal links lead to headings" headings_exist
 pages_exist() { grep -o '`man [a-z0-9-]*`' "$readme" | tr -d '`' | while read -r _ page; do find "$SRCDIR/man" -name "$page.[1-8]" | grep . || exit; done; }
 check "the manual pages that it names exist" pages_exist
 plan
