@@ -1,5 +1,5 @@
 AC_PREREQ([2.71])
-AC_INIT([p2popt], [0.11.0], [], [p2popt])
+AC_INIT([p2popt], [0.12.0], [], [p2popt])
 AC_CONFIG_SRCDIR([include/p2popt.h])
 AC_CONFIG_AUX_DIR([build-aux])
 AC_CONFIG_MACRO_DIRS([m4])
@@ -20,7 +20,7 @@ PKG_PROG_PKG_CONFIG
 PKG_INSTALLDIR
 
 # current:revision:age of libtool. The soname is current - age; see "Compatibility" in CONTRIBUTING.md.
-AC_SUBST([P2P_VERSION_INFO], [7:0:0])
+AC_SUBST([P2P_VERSION_INFO], [7:1:0])
 
 P2P_PACKAGES
 PKG_CHECK_MODULES([CHECK], [check >= 0.15], [],

@@ -1,7 +1,7 @@
 # `tools/setup package` copies this folder and the source archive to build/packages/conda. Build it there:
 #     rattler-build build --channel conda-forge
 context:
-  version: 0.11.0
+  version: 0.12.0
 
 package:
   name: p2popt

@@ -9,8 +9,8 @@ extern "C" {
 #endif
 
 /** The version of these headers, as a string and as the number 10000 * major + 100 * minor + patch. */
-#define P2P_VERSION "0.11.0"
-#define P2P_VERSION_NUMBER 1100
+#define P2P_VERSION "0.12.0"
+#define P2P_VERSION_NUMBER 1200
 
 /** Return the run-time version of the library, as a static string in the format of P2P_VERSION. */
 P2P_API const char *p2p_version(void);

@@ -1,6 +1,7 @@
 #!/bin/sh
 # This build reads the configurations, keys and models of all recorded releases. Within its own minor release, it also
-# sends the same handshakes and resumes the checkpoints; see "Compatibility" in CONTRIBUTING.md.
+# sends the same handshakes, and it resumes all checkpoints of its own format.
+# See "Compatibility" in CONTRIBUTING.md.
 # `compatibility.sh --record VERSION` writes a folder of releases/. The files of a published release never change.
 # The keys in these folders protect nothing.
 releases=$SRCDIR/tests/compatibility/releases
@@ -87,6 +88,10 @@ warm_starts() {
         "$P2POPT" predict --model warm/model.json table.csv >found && agree predictions.csv found
 }
 
+# format_in FOLDER: the format number of its checkpoints.
+format_in() { cat "$1"/* | od -An -tu1 -j8 -N1 | tr -d ' '; }
+
+format=$(sed -n 's/.*P2PI_CHECKPOINT_VERSION = \([0-9]*\).*/\1/p' "$SRCDIR/src/core/node/state/checkpoint_file.h")
 version=$("$P2POPT" --version | cut -d ' ' -f 2)
 for folder in "$releases"/*; do
     release=${folder##*/}
@@ -96,11 +101,13 @@ for folder in "$releases"/*; do
         name=${swarm_file%.yaml}
         if [ "${release%.*}" != "${version%.*}" ]; then
             check "$release: $swarm_file still runs" still_runs "$name"
-            [ ! -d "$name" ] || check "$release: the checkpoints of $name are refused, and stay intact" refuses_checkpoint "$name"
-            continue
+        else
+            check "$release: $name has the recorded swarm code and handshake" same_handshake "$name"
         fi
-        check "$release: $name has the recorded swarm code and handshake" same_handshake "$name"
-        if [ "$(uname -m)" = x86_64 ]; then # a checkpoint has the arrays as they are in memory
+        [ -d "$name" ] || continue
+        if [ "$(format_in "$name")" != "$format" ]; then
+            check "$release: the checkpoints of $name are refused, and stay intact" refuses_checkpoint "$name"
+        elif [ "$(uname -m)" = x86_64 ]; then # a checkpoint has the arrays as they are in memory
             check "$release: $name resumes to the result of an unbroken run" resumes "$name"
         fi
     done

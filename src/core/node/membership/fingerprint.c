@@ -321,7 +321,7 @@ p2pi_fingerprint_take(p2pi_settings *out, const p2pi_node_state *node, p2p_probl
     P2P_TRY(add_fixed(&out->hello, node, problem));
     P2P_TRY(add_layers(&out->hello, problem));
     P2P_TRY(add_optimiser(&out->hello, node->values, problem));
-    out->run_id = p2pi_hello_fingerprint(&out->hello);
+    out->run_id = p2pi_hello_run_id(&out->hello);
     P2P_TRY(add_prox(&out->hello, problem, has_started));
     P2P_TRY(add_window(&out->hello, problem));
     P2P_TRY(add_changeable(&out->hello, node, data));

@@ -15,7 +15,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/** The format number. Each minor release raises it, because the parts are images of private structs. */
+/** The format number. The parts are images of private structs, so a change to one of those raises it. */
 enum { P2PI_CHECKPOINT_VERSION = 6 };
 
 /** A named memory region to save or load. Both its name and its size must match the file. */

@@ -4,8 +4,8 @@
 #ifdef __cplusplus
 extern "C" {
 #endif
-#define P2P_VERSION "0.11.0"
-#define P2P_VERSION_NUMBER 1100
+#define P2P_VERSION "0.12.0"
+#define P2P_VERSION_NUMBER 1200
 P2P_API const char *p2p_version(void);
 #ifdef __cplusplus
 }
