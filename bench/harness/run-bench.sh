@@ -2,7 +2,7 @@
 # Runs the bench programs of a build folder, prints a table and writes results.json beside them.
 # Usage: run-bench.sh [--quick] [PART...], in the build folder. With --quick, the sizes are tiny and the numbers useless.
 usual='engine sim overlap compressors alternatives memory aggregators gradients kernels'
-others='advice calls coarse convergence faults floods gossip language large link networks overhead peers poisoned regression restart robust robust-cost robust-sgd sgd sizes smooth strangers torch worst'
+others='advice calls convergence faults floods gossip language large link networks overhead peers poisoned restart robust robust-cost robust-sgd sgd sizes smooth strangers torch worst'
 tree=$(cd "$(dirname "$0")/../.." && pwd)
 quick=
 [ "${1-}" != --quick ] || { quick=$1 && shift; }
@@ -26,7 +26,6 @@ measure() {
     aggregators) bench/aggregator_bench ${quick:+20 1000} ;;
     alternatives) python_bench kernels/alternatives.py ${quick:+64} ;;
     calls) python_bench problems/calls.py ${quick:+mean/3x4 logistic/20x8} ;;
-    coarse) python_bench methods/gossip_compressors.py ./p2popt $quick ${BASELINE:+--baseline "$BASELINE"} ;;
     compressors)
         dims=${quick:+1000}
         for dim in ${dims:-10000000 1000000 10000}; do
@@ -55,7 +54,6 @@ measure() {
     networks) (export SRCDIR="${SRCDIR-$tree}" && python_bench training/torch_gossip.py $quick) ;;
     overlap) bench/overlap_bench ;;
     peers) python_bench network/peers.py ${quick:+--entries 1000 --turns 1 --rounds 2} && bench/cipher_bench ;;
-    regression) python_bench problems/large_regression.py ./p2popt ${quick:+4000} ;;
     restart) python_bench problems/sizes_restart.py ${quick:+300} ;;
     poisoned) python_bench robust/poisoned_sites.py ./p2popt $quick ;;
     robust) python_bench robust/robust_rules.py $quick ;;

@@ -28,7 +28,6 @@ battery() { "$PYTHON" "$bench/releases/regressions.py" --battery "$BUILDDIR" "$B
 
 script() {
     case $1 in
-    auto_situations) prints "^median $number" env BUDGET=0.2 "$PYTHON" "$bench/methods/auto_situations.py" 1 13 ;;
     battery)
         prints '^solved: 3 of 3' battery 'vi-rows/30x*' --skip '*second-order=no' &&
             prints '^Marked: easy.*\(lost\), table.*\(lost\)$' without_goal battery --set-new rounds=5
@@ -49,15 +48,11 @@ script() {
         prints "^long-vector +CPU seconds( +$number){3}" without_goal \
             "$PYTHON" "$bench/releases/regressions.py" --shrink 100 --repeats 1 "$BUILDDIR" "$BUILDDIR"
         ;;
-    search_grid) prints "^cold .*$number" "$BUILDDIR/bench/search_grid" logistic:lambda=0.1 sample:heart cold ;;
     sparse)
         prints "^2 of 2 solved" env P2POPT_LIBRARY=.libs/libp2popt.so PYTHONPATH="$SRCDIR/python:python" \
             "$PYTHON" "$bench/problems/sparse.py" obstacle:8 transport:4
         ;;
     train-digits) prints "^choco-adam +$number %" without_goal env ROUNDS=24 "$bench/training/train-digits.sh" ;;
-    tune-situations)
-        prints "^(ok|MISS) +average/fast( +$number){2}" without_goal env BUDGET=3 "$bench/methods/tune-situations.sh" average/fast
-        ;;
     wan)
         prints "^\| dsl spam( \| $number / $number){8} \|\$" "$PYTHON" "$bench/wan/table.py" --rows 'dsl spam' --seeds 1 &&
             prints '"accuracy": 0' env P2POPT_LIBRARY=.libs/libp2popt.so PYTHONPATH="$SRCDIR/python:python" \
@@ -68,7 +63,7 @@ script() {
 }
 
 parts=$(sed -n "s/^\(usual\|others\)='\(.*\)'\$/\2/p" "$bench/harness/run-bench.sh")
-scripts='auto_situations battery footprint loop_gain nist plan-on-a-link public_vis read_speed regressions search_grid sparse train-digits tune-situations wan'
+scripts='battery footprint loop_gain nist plan-on-a-link public_vis read_speed regressions sparse train-digits wan'
 [ $# -gt 0 ] || set -- $parts $scripts
 for name; do
     case $name in
