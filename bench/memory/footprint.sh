@@ -1,5 +1,5 @@
 #!/bin/sh
-# The size of a build, the libraries that it loads, and the memory of a node. README.md has the results.
+# The size of a build, the libraries that it loads, and the memory of a node. p2popt-build(7) has the results.
 #
 #     footprint.sh              measures the build in the current folder
 #     footprint.sh OPTIONS...   configures, builds and measures the current folder, once for each argument

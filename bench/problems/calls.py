@@ -3,7 +3,7 @@
 For each user-defined problem, this counts the gradient calls of the busiest node, and those that L-BFGS-B needs on the
 pooled function for the same error. The nodes run in the simulator, where a gradient takes one unit of time and the
 links take none, so all figures are independent of the machine's load. Shell patterns select problems by name. The
-output has the format of run-bench.sh or, with --markdown, that of the table in README.md.
+output has the format of run-bench.sh or, with --markdown, that of a Markdown table.
 """
 import statistics
 

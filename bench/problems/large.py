@@ -7,7 +7,7 @@ Three further programs have a curvature that changes.
 DIVISOR reduces the rows and the generated features. The other solvers are stopped as soon as (f - f*) / f* has
 their accuracy. The times include the reading of the file, but not the imports of Python.
 
-Prints rows for run-bench.sh, and the tables of bench/README.md on standard error.
+Prints rows for run-bench.sh, and Markdown tables on standard error.
 """
 import json
 import os

@@ -2,7 +2,7 @@
 
 The problems of smooth_problems.py have 200 to 50,000 variables and 8 nodes, and most are ill-conditioned. The baseline
 is the number of calls in which L-BFGS-B reduces f - f* by 14 digits on the pooled function. Shell patterns select
-problems by name. The output has the format of run-bench.sh or, with --markdown, that of the table in README.md.
+problems by name. The output has the format of run-bench.sh or, with --markdown, that of a Markdown table.
 """
 import statistics
 

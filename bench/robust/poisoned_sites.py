@@ -5,7 +5,7 @@ The error is the excess loss on the honest sites' rows, which is 0 at their opti
 An attack is harmful if the pooled fit to all sites has an error above 0.01. Protection does not help if the protected
 model keeps more than 80 % of that error.
 
-The table goes to standard error, and the rows for run-bench.sh to standard output. bench/README.md explains them.
+The table goes to standard error, and the rows for run-bench.sh to standard output. See doc/PERFORMANCE.md.
 """
 
 import argparse

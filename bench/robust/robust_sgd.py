@@ -9,8 +9,8 @@ torus of 9. Site 3 attacks.
 
 A score is the accuracy in percent, or 100 R^2, as the median and range of five seeds. The seed also decides the split.
 A star marks a cell in which a run has exited with status 1. The harm of an attack is the median factor by which it
-multiplies the held-out loss, and the last columns name the most harmful attack on each graph. The table of
-bench/README.md goes to standard error, and the rows for run-bench.sh to standard output.
+multiplies the held-out loss, and the last columns name the most harmful attack on each graph. The table
+goes to standard error, and the rows for run-bench.sh to standard output.
 """
 
 import json

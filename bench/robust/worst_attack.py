@@ -12,7 +12,7 @@ regressions and user-defined problems bias the rounds, and then forge statistics
 --steep measures the harm of a site that forges nothing, but whose steep loss makes the final refit follow it. It fails
 if the error that a run reports is below the true one. A run without an option includes this table.
 
-The tables go to standard error, and the rows for run-bench.sh to standard output. bench/README.md explains them.
+The tables go to standard error, and the rows for run-bench.sh to standard output. See doc/PERFORMANCE.md.
 """
 
 import argparse

@@ -143,7 +143,7 @@ RECIPE = {
     "method": "sparseloco:outer=(muon:beta=0.6),outer-step=1.5,error-decay=0.6",
     "compressor": "topk:k=34%+sign",
 }
-# The settings were chosen on seed 1. doc/PERFORMANCE.md lists the trials.
+# The settings were chosen on seed 1.
 ROWS = {
     "ddp": Row("DDP", 0.014, 0.65),
     "alone": Row("alone", 0.008, 0.65),

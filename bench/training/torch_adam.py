@@ -1,4 +1,4 @@
-"""The gossip of p2popt.torch.Optimizer against pooled AdamW and DataParallel, on fashion10k. See README.md."""
+"""The gossip of p2popt.torch.Optimizer against pooled AdamW and DataParallel, on fashion10k."""
 
 import copy
 import functools

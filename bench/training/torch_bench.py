@@ -1,4 +1,4 @@
-"""Prints the rows of `make bench BENCH=torch`. See README.md.
+"""Prints the rows of `make bench BENCH=torch`.
 
 Usage: torch_bench.py [--quick] [PART]...   Parts: link, size, slow-node, adam, adam-costs (default: these five),
 ten-million, costs, compressors.

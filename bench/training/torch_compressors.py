@@ -1,4 +1,4 @@
-"""Compares compressors for the averager, in short and in long trainings on simulated nodes. See README.md."""
+"""Compares compressors for the averager, in short and in long trainings on simulated nodes."""
 
 import collections
 import subprocess

@@ -1,4 +1,4 @@
-"""Time and memory that p2popt.torch.Optimizer adds to a training loop. See README.md."""
+"""Time and memory that p2popt.torch.Optimizer adds to a training loop."""
 
 import re
 import statistics

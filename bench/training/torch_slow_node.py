@@ -1,4 +1,4 @@
-"""Eight nodes train a perceptron on fashion10k for the same time, and one of them is four times slower. See README.md.
+"""Eight nodes train a perceptron on fashion10k for the same time, and one of them is four times slower.
 
 The clock is virtual, so the results do not depend on the machine.
 """

@@ -1,4 +1,4 @@
-"""Trains a CNN on fashion10k with four processes: DDP, DDP with PowerSGD, and p2popt. See README.md."""
+"""Trains a CNN on fashion10k with four processes: DDP, DDP with PowerSGD, and p2popt."""
 
 import dataclasses
 import gzip

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Prints the table of bench/README.md that compares p2popt with its competitors on real TCP.
+"""Prints the table of doc/PERFORMANCE.md that compares p2popt with its competitors on real TCP.
 
 Run it as root in the build folder. Each cell is the median of three seeds. The runs are mostly idle, so many run at once.
 """

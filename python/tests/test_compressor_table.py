@@ -1,4 +1,4 @@
-"""The table "By method" of p2popt-compressors(7). bench/README.md has the runs on which it rests."""
+"""Runs each pair that the table "By method" of p2popt-compressors(7) recommends."""
 
 import json
 import os

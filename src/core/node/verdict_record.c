@@ -150,7 +150,7 @@ p2p_verdict_excludes(const p2p_verdict_record *self, size_t rank)
 int
 p2p_verdict_influential_site(const p2p_verdict_record *self)
 {
-    /* Chosen empirically, so that it names most poisoned sites; see "Poisoned sites" in bench/README.md. */
+    /* Chosen empirically to name most poisoned sites; see "Poisoned sites" in doc/PERFORMANCE.md. */
     static const double UNUSUAL_INFLUENCE = 5;
     int site = -1;
 
