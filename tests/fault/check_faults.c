@@ -46,8 +46,8 @@ static const struct {
     { { 1, 2, RELAY_THROTTLE, 20000, 0.2 }, NULL },
     { { 2, 3, RELAY_STALL, 0, 0 }, "node 2 is absent from round" },
     { { 3, 4, RELAY_CUT, 0, 0 }, "node 3 is absent from round" },
-    { { 4, 5, RELAY_TRUNCATE, 0, 0 }, "node 4 is absent from round" },
-    { { 5, 0, RELAY_CORRUPT, 500, 0 }, "node 5 is absent from round" },
+    { { 4, 5, RELAY_TRUNCATE, 0, 0.5 }, NULL }, /* a new connection resumes, so nobody need be absent */
+    { { 5, 0, RELAY_CORRUPT, 500, 1.5 }, NULL },
 };
 
 START_TEST(edges_recover)

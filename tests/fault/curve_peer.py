@@ -65,11 +65,17 @@ def prop(name, value):
     return bytes([len(name)]) + name + struct.pack(">I", len(value)) + value
 
 
-def message(kind, sender, payload=b""):
+def message(kind, sender, payload=b"", protocol=PROTOCOL):
     """A message with a full header, as in src/core/wire/header.h."""
-    fields = PROTOCOL, kind, 1, 0, 0, sender, 0, 0, 0, 0, 0, len(payload), 0, 0xFFFFFFFF
+    fields = protocol, kind, 1, 0, 0, sender, 0, 0, 0, 0, 0, len(payload), 0, 0xFFFFFFFF
     head = b"P2PO" + struct.pack("<BBBBQIIIIQQIII", *fields)
     return head + struct.pack("<I", zlib.crc32(head)) + payload
+
+
+def unwrapped(frame):
+    """Remove the head of a numbered frame, as in src/core/transport/zmq/lane_head.h."""
+    head = re.match(rb"(?s)(?:[\x10-\x13\x18-\x1b]|[\x14-\x17\x1c-\x1f].{8})(?:[\x80-\xff]*[\x00-\x7f]){2}", frame)
+    return frame[head.end() :] if head else frame
 
 
 class Connection:
@@ -144,6 +150,11 @@ class Connection:
     def receive(self):
         frame = self.frame()
         return unbox(frame[16:], self.theirs + frame[8:16], self.key)[1:]
+
+    def receive_message(self):
+        while not (body := unwrapped(self.receive())):
+            pass
+        return body
 
     def is_open(self):
         """A PING is answered by ZeroMQ itself, and is no message."""

@@ -115,7 +115,7 @@ def zero_key_at_node():
         swarm.start()
         for _ in range(3):
             answer_with_zero_key(server, swarm.keys[1])
-        assert Connection(server.accept()[0]).as_server(swarm.keys[1]).receive()[5] == peer.HELLO
+        assert Connection(server.accept()[0]).as_server(swarm.keys[1]).receive_message()[5] == peer.HELLO
 
 
 def zero_key_at_status():
@@ -158,7 +158,7 @@ def replaced_key():
             thief.send(JUNK)
         except OSError:
             pass
-        assert Connection(server.accept()[0]).as_server(keys).receive()[5] == peer.HELLO
+        assert Connection(server.accept()[0]).as_server(keys).receive_message()[5] == peer.HELLO
         swarm.keys[1] = keys
         assert swarm.connect(1).is_open()
         swarm.await_invalid_messages(0, STRIKES)
@@ -194,6 +194,20 @@ def member_that_is_no_neighbour():
             assert swarm.connect(1).is_open()
             return
         raise AssertionError("there is no limit")
+
+
+def other_release():
+    """Such a node may be unable to read numbered frames, but needs a refusal and a hello to name both releases."""
+    hello = message(peer.HELLO, 1, bytes(5) + b"\1\7release\3\0" + b"9.9" + b"\0\0", protocol=99)
+    with Swarm() as swarm:
+        swarm.start()
+        connection, kinds = swarm.connect(1), []
+        connection.send(hello)
+        while len(kinds) < 2:
+            frame = connection.receive()
+            kinds += [frame[5]] if frame.startswith(b"P2PO") else []
+        assert kinds == [peer.REFUSE, peer.HELLO]
+        wait_until(lambda: "release differs" in swarm.log(), "the node names the difference")
 
 
 def member_at_relay():
@@ -258,6 +272,8 @@ def pyzmq():
         router.bind(f"tcp://127.0.0.1:{swarm.base + 1}")
         swarm.start()
         identity, hello = router.recv_multipart()
+        while not (hello := peer.unwrapped(hello)):
+            hello = router.recv_multipart()[1]
         assert hello[:6] == b"P2PO" + bytes([peer.PROTOCOL, peer.HELLO])
         router.send_multipart([identity, JUNK])
         wait_until(lambda: "node 1 is quarantined" in swarm.log(), "the node has decrypted the reply")

@@ -14,6 +14,7 @@ check "a removed key is not dialled again" attack removed_key
 check "a new key inherits no offence of the old one" attack replaced_key
 check "a quarantined key is refused, and its messages are not parsed" attack quarantined_member
 check "a member that is not a neighbour has a rate limit" attack member_that_is_no_neighbour
+check "a node of another release gets a refusal and a hello that it can read" attack other_release
 check "a member at a relay cannot get another one blamed" attack member_at_relay
 check "the limits apply to an inherited socket with another port" attack inherited_socket
 check "an abstract socket limits its connections, and the node names the missing limits" attack abstract_socket

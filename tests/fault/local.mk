@@ -32,10 +32,10 @@ EXTRA_DIST += %D%/hostile_peers.py %D%/curve_peer.py
 dist_check_SCRIPTS += %D%/shaped_lines.sh
 TESTS += %D%/shaped_lines.sh
 
-dist_check_SCRIPTS += %D%/wide_area.sh
+dist_check_SCRIPTS += %D%/address_changes.sh %D%/wide_area.sh
 if LINUX
-TESTS += %D%/wide_area.sh
-%D%/wide_area.log: bench/delay_line$(EXEEXT)
+TESTS += %D%/address_changes.sh %D%/wide_area.sh
+%D%/address_changes.log %D%/wide_area.log: bench/delay_line$(EXEEXT)
 endif
 
 dist_check_SCRIPTS += %D%/process_faults.sh

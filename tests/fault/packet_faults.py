@@ -124,6 +124,7 @@ def black_hole():
     with Swarm(6, "--data sample:breast-cancer --return-timeout 10 --round-timeout 2") as swarm:
         swarm.suspend_victim(1)
         drop(f"tcp dport {swarm.victim_port} ip length gt 1200")
+        drop(f"ip daddr 127.1.0.{VICTIM} ip length gt 1200")  # the connections that the victim has dialled
         swarm.resume_victim()
         assert swarm.statuses(healthy) == [1] * len(healthy)
         assert all(swarm.summary(rank)["verdict"]["outcome"] == "partial" for rank in healthy)

@@ -7,6 +7,7 @@
  *     3   a member after a valid handshake. The rest are the texts of valid boxes, each after one byte of length
  */
 #include "core/transport/dial/zmtp.h"
+#include "core/transport/zmq/lane_head.h"
 #include "curve_server.h"
 
 #include <sodium.h>
@@ -65,6 +66,18 @@ write_stream(uint8_t *out, curve_server *server, const uint8_t *opening, const u
     return end;
 }
 
+/* The content of a frame begins with this head. A valid one has only one encoding. */
+static void
+read_lane_head(const uint8_t *bytes, size_t len)
+{
+    uint8_t copy[P2PI_LANE_HEAD_MAX];
+    p2pi_lane_head head;
+    const size_t size = p2pi_lane_head_read(&head, bytes, len);
+
+    if (size > 0 && (p2pi_lane_head_write(copy, &head) != size || memcmp(copy, bytes, size) != 0))
+        abort();
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
 {
@@ -82,6 +95,7 @@ LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
         crypto_box_keypair(keys.public_key, keys.secret_key);
         has_keys = true;
     }
+    read_lane_head(bytes, len);
     const int mode = bytes[0] % MODES;
 
     keys.is_secure = mode != PLAIN;

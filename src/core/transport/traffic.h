@@ -9,16 +9,18 @@
 #include <stddef.h>
 
 /*
- * A message of at least P2PI_PIECE_BYTES is announced and then sent in pieces (zmq/zmq_pieces.h) the size of a TLS
+ * A message above P2PI_SHORT_MAX is announced and then sent in pieces (zmq/zmq_pieces.h) the size of a TLS
  * record. Three neighbours that share a 56 kbit/s uplink each receive one piece within the default timeout.
  */
 enum { P2PI_PIECE_BYTES = 1 << 14, P2PI_ANNOUNCEMENT_BYTES = 12 };
+/* With its head (zmq/lane_head.h), a whole message is still shorter than a piece. */
+enum { P2PI_LANE_HEAD_MAX = 27, P2PI_SHORT_MAX = P2PI_PIECE_BYTES - 1 - P2PI_LANE_HEAD_MAX };
 
 /** Returns the number of pieces of a message. 0: it travels whole. */
 static inline size_t
 p2pi_pieces(size_t len)
 {
-    return len < P2PI_PIECE_BYTES ? 0 : (len - 1) / P2PI_PIECE_BYTES + 1;
+    return len <= P2PI_SHORT_MAX ? 0 : (len - 1) / P2PI_PIECE_BYTES + 1;
 }
 
 /**

@@ -469,6 +469,30 @@ START_TEST(close_vectors_read_back_exactly_from_few_bits)
 }
 END_TEST
 
+/* The entries differ from the reference by 1 %. With _i, one of them is so large that 11 bits would move it far more. */
+START_TEST(rounding_stays_within_the_distance_from_the_reference)
+{
+    enum { DIM = 1000 };
+    static double given[DIM], rounded[DIM], known[DIM];
+    static uint8_t bytes[16 * DIM];
+    const p2p_vec x = { rounded, DIM, P2P_F64 }, reference = { known, DIM, P2P_F64 };
+
+    for (size_t k = 0; k < DIM; k++) {
+        given[k] = rounded[k] = _i && k == 0 ? 1e5 / 3 : sin((double)k);
+        known[k] = given[k] + 0.01 * cos(7.0 * (double)k);
+    }
+    const double distance = p2p_vec_distance(p2p_view_of(x), p2p_view_of(reference));
+
+    p2pi_ulp_round(x, p2p_view_of(reference));
+    ck_assert_double_le(p2p_vec_distance(p2p_view_of(x), (p2p_view){ given, DIM, P2P_F64 }), distance / 8);
+    const uint8_t *end = p2pi_ulp_write(p2p_view_of(x), p2p_view_of(reference), bytes, bytes + sizeof bytes);
+
+    ck_assert(end != NULL && end - bytes < (_i ? 3 : 1.5) * DIM);
+    ck_assert(p2pi_ulp_read(bytes, (size_t)(end - bytes), reference));
+    ck_assert_mem_eq(known, rounded, sizeof known);
+}
+END_TEST
+
 Suite *
 coding_suite(void)
 {
@@ -482,6 +506,7 @@ coding_suite(void)
     tcase_add_loop_test(tc, lists_of_rice_codes_are_one_after_the_other, 0, 12);
     tcase_add_test(tc, codes_beyond_their_limits_are_refused);
     tcase_add_loop_test(tc, close_vectors_read_back_exactly_from_few_bits, 0, 2);
+    tcase_add_loop_test(tc, rounding_stays_within_the_distance_from_the_reference, 0, 2);
     tcase_add_test(tc, varints_are_shortest);
     tcase_add_test(tc, a_varint_has_at_most_64_bits);
     suite_add_tcase(suite, tc);

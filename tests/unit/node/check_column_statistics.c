@@ -198,7 +198,7 @@ END_TEST
  */
 START_TEST(a_site_restarts)
 {
-    static const int steps[] = { 8, 14, 18, 21, 24, 27, 200 };
+    static const int steps[] = { 3, 8, 11, 14, 18, 24, 200 };
     const uint32_t rank = (uint32_t)_i % 3;
 
     describe_sites("topology=complete", "standard");
@@ -209,6 +209,32 @@ START_TEST(a_site_restarts)
     start_ranks(rank, rank);
     run_to_end();
     check_optimum("standard");
+}
+END_TEST
+
+static size_t profiles; /* COLUMNS messages with a sum or a result */
+
+/* A site's sums may go only to a neighbour whose hello it has accepted. */
+static int
+count_columns(message *l)
+{
+    const p2pi_node_state *sender = &office.machine[l->from]->node;
+
+    ck_assert(sender->sessions[p2pi_neighbour_of(sender, l->to)].greeted);
+    profiles += l->packet->len > P2PI_HEADER_BYTES && l->packet->bytes[P2PI_HEADER_BYTES] <= 1;
+    return 1;
+}
+
+/* Each site sends its profile to the two others, and then only confirms the result, which is that of a tree. */
+START_TEST(fresh_sites_pool_their_columns_in_one_trip)
+{
+    describe_sites("topology=complete", "standard");
+    profiles = 0;
+    meddle = count_columns;
+    start_all();
+    run_to_end();
+    check_optimum("standard");
+    ck_assert_uint_eq(profiles, 6);
 }
 END_TEST
 
@@ -361,17 +387,26 @@ static const struct {
     { "2.csv", "oak,5,Ulm,2\n", "node 2 has a file without a header, node 1 has a file with a header" },
 };
 
-/* Site 2 has an incompatible file or data option. Even site 0, which is not its neighbour, must give the reason. */
+/*
+ * Site 2 has an incompatible file or data option. Even site 0, which is not its neighbour on a path, must give the
+ * reason. On a complete graph, the sum in which it shows is that of node 0.
+ */
 START_TEST(all_sites_learn_a_difference)
 {
-    describe_sites("topology=path", "range");
-    write_text("2.csv", different[_i].table);
-    if (different[_i].data != NULL)
-        strcpy(swarms[2]->values.data.s, different[_i].data);
+    const int k = _i % COUNT(different);
+    char expected[100];
+
+    describe_sites(_i == k ? "topology=path" : "topology=complete", "range");
+    write_text("2.csv", different[k].table);
+    if (different[k].data != NULL)
+        strcpy(swarms[2]->values.data.s, different[k].data);
     start_all();
     run_to_end();
+    snprintf(expected, sizeof expected, "%s", different[k].message);
+    if (_i != k && strstr(expected, "node 1") != NULL)
+        strstr(expected, "node 1")[strlen("node ")] = '0';
     for (uint32_t rank = 0; rank < OFFICE_NODES; rank++)
-        check_failure(rank, different[_i].message);
+        check_failure(rank, expected);
 }
 END_TEST
 
@@ -575,13 +610,14 @@ column_statistics_suite(void)
     tcase_add_checked_fixture(tc, enter_folder, leave_folder);
     tcase_add_checked_fixture(tc, NULL, close_sites);
     tcase_add_loop_test(tc, sites_reach_the_pooled_model, 0, 6);
+    tcase_add_test(tc, fresh_sites_pool_their_columns_in_one_trip);
     tcase_add_loop_test(tc, a_site_restarts, 0, 21);
     tcase_add_test(tc, all_sites_learn_the_rows_of_a_new_table);
     tcase_add_test(tc, a_site_that_returns_with_other_data_is_named);
     tcase_add_test(tc, a_common_change_blames_no_site);
     tcase_add_test(tc, a_latecomer_takes_the_scaling_of_the_swarm);
     tcase_add_test(tc, a_latecomer_cannot_add_a_level);
-    tcase_add_loop_test(tc, all_sites_learn_a_difference, 0, COUNT(different));
+    tcase_add_loop_test(tc, all_sites_learn_a_difference, 0, 2 * COUNT(different));
     tcase_add_test(tc, a_missing_site_ends_the_wait_for_its_columns);
     tcase_add_loop_test(tc, a_rare_level_stays_at_its_site, 0, OFFICE_NODES);
     tcase_add_loop_test(tc, a_row_does_not_leave_its_site_as_names, 0, COUNT(without_header));

@@ -13,7 +13,9 @@
 #include <glob.h>
 #include <math.h>
 #include <p2popt/internal/node_details.h>
+#include <p2popt/unstable/oracle.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 enum { NODES = 4, LAST = NODES - 1 };
@@ -213,6 +215,7 @@ START_TEST(a_very_slow_node_holds_no_other_back)
 }
 END_TEST
 
+/* Each level of the tree, and the mean itself, may be rounded to 11 bits. */
 static uint32_t
 digest_of_mean(size_t nodes)
 {
@@ -220,11 +223,13 @@ digest_of_mean(size_t nodes)
     const p2p_view mean = p2pi_checker_verdict(node(0)->final_check).point;
 
     for (size_t k = 0; k < first.dim; k++) {
-        double sum = 0;
+        double sum = 0, size = 0;
 
-        for (size_t rank = 0; rank < nodes; rank++)
+        for (size_t rank = 0; rank < nodes; rank++) {
             sum += p2p_vec_get(p2pi_engine_iterate(node(rank)->engine), k);
-        ck_assert_double_eq_tol(p2p_vec_get(mean, k), sum / (double)nodes, 1e-12);
+            size += fabs(p2p_vec_get(p2pi_engine_iterate(node(rank)->engine), k));
+        }
+        ck_assert_double_le(fabs(p2p_vec_get(mean, k) - sum / (double)nodes), 0x1p-9 * size / (double)nodes);
     }
     return p2pi_check_digest(mean);
 }
@@ -239,6 +244,33 @@ START_TEST(the_mean_leaves_out_an_old_model)
     slow_down_node(run, LAST, is_slow ? 200 : 1);
     finish(is_slow ? NODES - 1 : NODES);
     ck_assert_uint_eq(digest_of_mean(is_slow ? NODES - 1 : NODES), ends[0].model);
+}
+END_TEST
+
+/* Returns the mean loss of the sites at x. */
+static double
+loss_at(p2p_view x)
+{
+    double sum = 0, value;
+
+    for (size_t rank = 0; rank < NODES; rank++) {
+        ck_ok(p2p_problem_value(node(rank)->provider->problem, x, NULL, 0, &value));
+        sum += value;
+    }
+    return sum / NODES;
+}
+
+START_TEST(rounding_the_final_average_keeps_its_loss)
+{
+    without_fault(_i ? "shard=by-label" : "shard=shuffled", "method=acold", NULL);
+    const p2p_view result = p2pi_checker_verdict(node(0)->final_check).point;
+    const p2p_vec mean = { calloc(result.dim, p2p_dtype_size(result.type)), result.dim, result.type };
+
+    for (size_t rank = 0; rank < NODES; rank++)
+        p2p_vec_axpy(mean, 1.0 / NODES, p2pi_engine_iterate(node(rank)->engine));
+    ck_assert_double_gt(p2p_vec_distance(result, p2p_view_of(mean)), 1e-9);
+    ck_assert_double_eq_tol(loss_at(result) / loss_at(p2p_view_of(mean)), 1, 1e-4);
+    free(mean.data);
 }
 END_TEST
 
@@ -580,6 +612,7 @@ sgd_faults_suite(void)
     tcase_add_test(tc, a_late_return_makes_the_result_partial);
     tcase_add_test(tc, a_short_absence_costs_little);
     tcase_add_loop_test(tc, a_very_slow_node_holds_no_other_back, 0, 2);
+    tcase_add_loop_test(tc, rounding_the_final_average_keeps_its_loss, 0, 2);
     tcase_add_loop_test(tc, the_mean_leaves_out_an_old_model, 0, 2);
     tcase_add_loop_test(tc, a_stop_gives_one_model, 0, STOPS);
     tcase_add_test(tc, the_final_average_sends_no_whole_model);

@@ -1,6 +1,6 @@
 /*
  * The length of the start-up, and faults during it. Every link has the same latency and nothing else takes time, so
- * the virtual clock counts one-way trips. The simulator has no TCP or CURVE handshake, which add six.
+ * the virtual clock counts one-way trips. The simulator has no TCP or CURVE handshake, which add five.
  *
  * On a ring of four, the start-up tree has the root 0, with the children 1 and 3. Node 2 is the child of node 1.
  */
@@ -8,6 +8,7 @@
 
 #include "core/node/protocol/components.h"
 
+#include <math.h>
 #include <p2popt.h>
 
 #define KEYS(...) ((const char *const[]){ __VA_ARGS__, NULL })
@@ -21,15 +22,19 @@ static outcome out;
 static size_t hellos;        /* apart from the first ones, which leave when the run is created */
 static double delay_to_leaf; /* additional seconds from node 1 to node 2 */
 static double convexity;     /* as the problem declares it; 0: unknown */
+static double noise;         /* of each gradient at node 3 */
+static size_t agreements;    /* messages of the kinds welcome, agree and agreed */
 static double initial_value; /* of each entry at node 3; the other nodes start at 0 */
 
 /* f_i(x) = |x - i|^2 / 2. Its constants are not declared, so the default method measures its step size. */
 static p2p_status
 gradient(void *rank, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
 {
+    static unsigned calls;
+
     (void)idx, (void)count;
     for (size_t k = 0; k < x.dim; k++)
-        p2p_vec_set(g, k, p2p_vec_get(x, k) - (double)(size_t)rank);
+        p2p_vec_set(g, k, p2p_vec_get(x, k) - (double)(size_t)rank + ((size_t)rank == 3 ? noise * sin(++calls) : 0));
     return P2P_OK;
 }
 
@@ -61,6 +66,7 @@ fate_of(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *del
 {
     (void)user;
     hellos += (size_t)carries(packet, P2PI_HELLO);
+    agreements += carries(packet, P2PI_WELCOME) || carries(packet, P2PI_AGREE) || carries(packet, P2PI_AGREED);
     if (from == 1 && to == 2)
         *delay += delay_to_leaf;
     return 1;
@@ -72,8 +78,8 @@ begin(const char *const *keys)
     const p2p_sim_links links = { .size = sizeof links, .latency = LATENCY };
     p2p_node_config config;
 
-    hellos = 0;
-    delay_to_leaf = initial_value = 0;
+    hellos = agreements = 0;
+    delay_to_leaf = 0;
     swarm = swarm_of(NODES, keys);
     config = config_of(swarm, &out);
     ck_ok(p2pi_sim_run_new(&run, &config, &links, problem_of, NULL));
@@ -85,7 +91,7 @@ end(void)
 {
     p2pi_sim_run_destroy(&run);
     p2p_swarm_destroy(&swarm);
-    convexity = 0;
+    convexity = initial_value = noise = 0;
 }
 
 static double
@@ -126,16 +132,21 @@ expect_undisturbed_result(void)
     ck_with_log(&out, strstr(out.log, "is absent") == NULL, "%s", "an edge has failed");
 }
 
-/* Hello and welcome take two trips, and an agreement twice the depth of the tree. A given step size needs two. */
+/*
+ * The hellos take one trip, and an agreement twice the depth of the tree. A given step size needs two agreements. On a
+ * complete graph, nodes without constants skip the first one.
+ */
 START_TEST(the_rounds_begin_after_few_trips)
 {
     static const struct {
-        const char *keys[2];
+        const char *keys[3];
         double trips;
     } cases[] = {
-        { { "topology=ring" }, 2 + 4 },
-        { { "method=tree-lbfgs" }, 2 + 2 },
-        { { "method=cold:step=0.5" }, 2 + 4 + 4 },
+        { { "topology=ring", "method=acold" }, 1 + 4 },
+        { { "topology=ring", "method=cold:step=0.5" }, 1 + 4 + 4 },
+        { { "topology=complete", "method=cold:step=0.5" }, 1 + 2 },
+        { { "topology=complete", "method=acold" }, 1 },
+        { { "topology=complete", "method=tree-lbfgs" }, 1 },
     };
 
     begin(cases[_i].keys);
@@ -143,6 +154,54 @@ START_TEST(the_rounds_begin_after_few_trips)
         await_rounds(rank);
     ck_assert_double_eq_tol(now() / LATENCY, cases[_i].trips, 0.1);
     ck_assert_uint_eq(hellos, 0);
+    ck_assert_int_eq(agreements == 0, cases[_i].trips == 1);
+}
+END_TEST
+
+/* Only node 3 has another initial point (0), or noisy gradients (1), so all nodes must hold the agreement. */
+START_TEST(one_node_that_is_not_fresh_brings_back_the_agreement)
+{
+    *(_i == 0 ? &initial_value : &noise) = 1;
+    begin(KEYS("topology=complete", "rounds=100000"));
+    for (size_t rank = 0; rank < NODES; rank++) {
+        await_rounds(rank);
+        ck_assert_int_eq(p2pi_sim_run_machine(run, rank)->noise.is_found, _i == 1);
+    }
+    ck_assert_uint_gt(agreements, 0);
+}
+END_TEST
+
+/* Node 2 gets its last hello long after the first vectors of the others. */
+START_TEST(a_fresh_node_keeps_the_vectors_that_precede_its_last_hello)
+{
+    begin(KEYS("topology=complete", _i ? "method=tree-lbfgs" : "method=acold", "tolerance=1e-8"));
+    p2pi_sim_run_kill(run, 1);
+    delay_to_leaf = 4 * LATENCY;
+    pass_seconds(0.5);
+    ck_ok(p2pi_sim_run_revive(run, 1));
+    await_rounds(0);
+    ck_assert(!look(2).started);
+    expect_undisturbed_result();
+}
+END_TEST
+
+/* Node 3 greets two others and crashes, before node 0 starts. Without an agreement, they would begin without it. */
+START_TEST(fresh_nodes_wait_for_one_that_has_gone_again)
+{
+    begin(KEYS("topology=complete", "method=acold", "connect-timeout=1h"));
+    p2pi_sim_run_kill(run, 0);
+    for (size_t rank = 1; rank < NODES; rank++) /* so that the first hellos of node 0 find nobody */
+        p2pi_sim_run_kill(run, rank);
+    pass_seconds(1);
+    for (size_t rank = 1; rank < NODES; rank++)
+        ck_ok(p2pi_sim_run_revive(run, rank));
+    pass_seconds(5);
+    p2pi_sim_run_kill(run, 3);
+    ck_ok(p2pi_sim_run_revive(run, 0));
+    pass_seconds(20);
+    ck_assert(!look(0).started && !look(1).started && !look(2).started);
+    ck_ok(p2pi_sim_run_revive(run, 3));
+    expect_undisturbed_result();
 }
 END_TEST
 
@@ -258,7 +317,10 @@ startup_suite(void)
 
     tcase_set_timeout(tc, 120);
     tcase_add_checked_fixture(tc, NULL, end);
-    tcase_add_loop_test(tc, the_rounds_begin_after_few_trips, 0, 3);
+    tcase_add_loop_test(tc, the_rounds_begin_after_few_trips, 0, 5);
+    tcase_add_loop_test(tc, one_node_that_is_not_fresh_brings_back_the_agreement, 0, 2);
+    tcase_add_loop_test(tc, a_fresh_node_keeps_the_vectors_that_precede_its_last_hello, 0, 2);
+    tcase_add_test(tc, fresh_nodes_wait_for_one_that_has_gone_again);
     tcase_add_test(tc, a_late_connection_costs_no_retransmission);
     tcase_add_test(tc, the_first_vector_does_not_overtake_the_agreement);
     tcase_add_test(tc, a_node_that_cannot_begin_ends_the_others_with_its_reason);

@@ -140,8 +140,8 @@ END_TEST
 START_TEST(latency_and_bandwidth_add_up)
 {
     begin(1, 1000);
-    send(0, 'a', 2000 - 42 - 2 * 78, 1, 1); /* framing and encryption, and two packets */
-    send(0, 'b', 1000 - 42 - 78, 1, 0);
+    send(0, 'a', 2000 - 45 - 2 * 78, 1, 1); /* framing and encryption, and two packets */
+    send(0, 'b', 1000 - 45 - 78, 1, 0);
     run();
     ck_assert_str_eq(trace, "3: 1 got a of 0; 3: 2 got a of 0; 4: 1 got b of 0; ");
     end();

@@ -264,7 +264,8 @@ p2pi_os_tcp_look(int fd, p2pi_os_tcp_state *out)
                                     .timeouts = info.tcpi_retransmits,
                                     .retransmissions = info.tcpi_total_retrans,
                                     .round_trip = 1e-6 * info.tcpi_rtt,
-                                    .round_trip_deviation = 1e-6 * info.tcpi_rttvar };
+                                    .round_trip_deviation = 1e-6 * info.tcpi_rttvar,
+                                    .least_round_trip = 1e-6 * info.tcpi_min_rtt };
         return 0;
     }
 #else

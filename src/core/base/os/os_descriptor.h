@@ -56,6 +56,7 @@ typedef struct {
     unsigned timeouts;                       /* consecutive ones of the oldest unacknowledged segment */
     uint32_t retransmissions;                /* segments, since the connection began */
     double round_trip, round_trip_deviation; /* seconds, smoothed as in RFC 6298 */
+    double least_round_trip;
 } p2pi_os_tcp_state;
 
 /** Returns true if this build can obtain that state. */

@@ -1,6 +1,16 @@
 /*
  * A sparse Jacobian that is summed over the spanning tree, and its encoding. The Jacobian of a gradient is the
  * Hessian. jacobian_probes.h measures each node's term.
+ *
+ * A Jacobian of dimension d consists of these fields:
+ *
+ *     flags       byte            1: the sum is void, because a term is missing; 2: a node has left out small entries
+ *     price       varint          the most operator calls that a node has made or would need; 2^24 + 1: none suffice
+ *     resolution  double          the largest relative error of an operator with fewer digits than its type, to 2^-23
+ *     non-zeros   varint, double  each: the zeros since the previous one, in column-major order, and the value
+ *
+ * The sum becomes void if a child's Jacobian is missing or malformed, has an index outside the matrix or a
+ * non-finite value, or if it has more than min(max(2048^2, 128 d), 2^23) non-zeros. A void sum has no entries.
  */
 #ifndef P2PI_JACOBIAN_SUMS_H
 #define P2PI_JACOBIAN_SUMS_H

@@ -2,7 +2,7 @@
  * Checks what CURVE leaves unchecked in an incoming stream (ZeroMQ RFCs 23 and 26). ZeroMQ accepts any nonce above
  * the last one, and obeys the flags in the plain-text header of a frame. A relay could thus delete or merge frames,
  * and so join the pieces of different messages. CURVE authenticates the nonce, so consecutive nonces prove that no
- * frame is missing.
+ * frame is missing. Neighbours also number their messages (zmq_lanes.h), but the guests of an invitation do not.
  */
 #ifndef P2PI_FRAME_ORDER_H
 #define P2PI_FRAME_ORDER_H

@@ -655,10 +655,10 @@ p2pi_sim_now(const p2pi_sim *self)
 }
 
 /*
- * One-way trips of a connection (dial/zmtp.c). It opens with the handshakes of TCP, ZMTP and CURVE, and is closed once
- * the neighbour has acknowledged its last bytes.
+ * One-way trips of a connection (dial/zmtp.c). It opens with the handshakes of TCP, ZMTP and CURVE, whose last command
+ * travels with the first message. It is closed once the neighbour has acknowledged its last bytes.
  */
-enum { PLAIN_OPENING_TRIPS = 4, CURVE_OPENING_TRIPS = 6, CLOSING_TRIPS = 2 };
+enum { PLAIN_OPENING_TRIPS = 4, CURVE_OPENING_TRIPS = 5, CLOSING_TRIPS = 2 };
 
 /* The connections open concurrently, so the slowest one counts. Those of one node share its line. */
 double

@@ -9,6 +9,12 @@
  *
  * The verdict uses the componentwise backward error, or the residual if the problem has a ball or a user-defined
  * prox.
+ *
+ * ITERATES sums either the averaged or the last iterates, and GRADIENTS carries the changes of the operators at 8
+ * probe points. The root sends PRECOND together with a second POINT, at which the stopping criterion is evaluated; a
+ * run without a tolerance omits that point. The first check sends x_0 and a PRECOND four times. A flag in END
+ * reports that successive origins move along a ray, which suggests that there is no solution, and each node then
+ * identifies the growing entries from its last PRECOND.
  */
 #include "core/node/checks/kinds/check_kinds.h"
 #include "core/node/checks/kinds/newton_attempts.h"

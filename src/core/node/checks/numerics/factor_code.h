@@ -5,6 +5,15 @@
  * all nodes hold the same bits, by whichever route the preconditioner reaches them.
  *
  * In all functions, `factor` is the upper triangle of R, row by row, and dim is between 1 and P2PI_MATRIX_DIM_MAX.
+ *
+ * The matrix in PRECOND is the upper triangular factor R of the preconditioner R'R. The root evaluates the stopping
+ * criterion with the unrounded factor. It then rounds column k to multiples of 2^(e - 10), where e = floor(log2
+ * R_kk), and publishes the result, so all nodes, including the root, work with the same rounded factor. The message
+ * ends with the columns of R, each from the first row to the diagonal, in the range code of p2p_grid_encode. If this
+ * code would be inexact or would save nothing, the message ends with the rows of R as doubles instead. The receiver
+ * tells the two forms apart by their length, after undoing any delta coding. It rejects a factor with missing or
+ * surplus bytes, a non-finite entry, or a diagonal entry that is not positive. The Hessians in GRADIENTS are sent as
+ * floats.
  */
 #ifndef P2PI_FACTOR_CODE_H
 #define P2PI_FACTOR_CODE_H

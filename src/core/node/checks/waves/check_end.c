@@ -287,6 +287,12 @@ p2pi_checker_ends_apart(const p2pi_checker *self, size_t i)
     return result_lacks(self, i) && 2 * (size_t)self->s->result.nodes <= p2pi_seats_members(self->node->swarm);
 }
 
+bool
+p2pi_checker_is_ending(const p2pi_checker *self)
+{
+    return self != NULL && self->s->wave == P2PI_WAVE_END;
+}
+
 /*
  * A neighbour is certain to hold the point only if it contributed to the check, its edge has never failed, and no
  * repair or later check can have replaced the point. Any other neighbour could end without a model.

@@ -13,6 +13,10 @@
  * Test: a_check_starts_again_if_a_node_returns_with_other_data.
  *
  * A wave is one broadcast (START, POINT, END) or convergecast (ITERATES, GRADIENTS) over the check's spanning tree.
+ *
+ * An application-driven loop supplies gradients only between rounds, so its node can answer REPAIR only while it has
+ * a live edge. If such a node rejoins and receives END, it asks the application for one more gradient, and compares
+ * it with the digest before it ends.
  */
 #include "core/node/checks/waves/check_waves.h"
 

@@ -11,6 +11,10 @@
  * The receiving functions return P2PI_NO_CHANGE to continue with the packet, and P2PI_UNNEEDED to drop it.
  *
  * A wave is one broadcast (START, POINT, END) or convergecast (ITERATES, GRADIENTS) over the check's spanning tree.
+ *
+ * It applies above 128 parameters, to ITERATES, POINT and the origin in PRECOND, if the code is shorter
+ * (difference_code.h). The gradient in such a PRECOND uses the same code, relative to zero. All messages but END and
+ * DATA_DIGESTS name the sender's point. The final check has its own coding.
  */
 #include "core/compress/coding/difference_code.h"
 #include "core/node/checks/numerics/factor_code.h"

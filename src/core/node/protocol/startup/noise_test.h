@@ -13,6 +13,13 @@
 
 /** Begin the test, if the plan has one. Returns true if the node may continue. An error ends the node. */
 bool p2pi_noise_test_advance(p2pi_machine *self);
+/**
+ * Run the test before the handshakes, unless it needs the application's loop. Returns true if the gradients are known to
+ * be full. After an error, p2pi_noise_test_advance begins afresh.
+ */
+bool p2pi_noise_test_preview(p2pi_machine *self);
+/** Let a node that joins repeat a preview that has found noise, because a running swarm has already decided. */
+void p2pi_noise_test_reconsider(p2pi_machine *self);
 /** Returns true while the test is waiting for gradients from an application-driven loop. */
 bool p2pi_noise_test_runs(const p2pi_machine *self);
 /** Returns true while it is waiting for one at the probe, which need not be finite. */
