@@ -25,12 +25,13 @@ import mpi_job
 import network
 import numpy as np
 import regression
+import trips
 
 P2POPT = os.path.abspath(os.environ.get("P2POPT", "p2popt"))
 os.environ.setdefault("P2POPT_DATADIR", str(regression.SHARE))
 OUTAGE_SECONDS = (5, 30)
 FIRST_OUTAGE = 4  # seconds; early enough that no contender escapes it
-POLL_SECONDS = 0.02
+POLL_SECONDS = 0.01
 
 
 def parse(words):
@@ -47,9 +48,12 @@ def parse(words):
     parser.add_argument("--event", action="append", default=[], metavar="SECONDS:down|up|kill|start|move:SITE")
     parser.add_argument("--outages", type=float, metavar="SECONDS", help="mean time between outages of 5 to 30 s")
     parser.add_argument("--nat", action="append", default=[], metavar="SITE:IDLE_SECONDS")
+    parser.add_argument("--own-files", action="store_true", help="give each site of p2popt a CSV file of its own")
     parser.add_argument("--limit", type=float, default=300, help="seconds until the run is abandoned")
     parser.add_argument("--keep", type=Path, help="a new folder for the logs and the packet capture")
     args = parser.parse_args(words)
+    if args.own_files and (args.contender != "p2popt" or args.data not in regression.PROBLEMS):
+        parser.error(f"--own-files needs the contender p2popt, and one of {', '.join(regression.PROBLEMS)}")
     args.options = dict(option.split("=", 1) for option in args.options)
     args.nat = dict(map(int, nat.split(":")) for nat in args.nat)
     args.link = network.PROFILES.get(args.profile) or network.Profile(*map(float, args.profile.split(",")))
@@ -72,6 +76,17 @@ def settings(args):
         chosen = {"data": f"sample:{args.data}", "problem": "{}:lambda={}".format(*regression.PROBLEMS[args.data])}
     chosen |= {"nodes": args.sites, "seed": args.seed, **args.options}
     return [word for key, value in chosen.items() for word in (f"--{key}", str(value))]
+
+
+def write_own_files(args, folder):
+    """Write each site's shard as a CSV file, and add the options with which the objective stays the same."""
+    for site, (rows, labels) in enumerate(regression.load(args.data, args.sites).shards):
+        header = ",".join([*(f"x{k}" for k in range(rows.shape[1])), "label"])
+        table = np.column_stack([rows.toarray(), labels])
+        np.savetxt(folder / f"{site}.csv", table, "%.17g", ",", header=header, comments="")
+    problem = "{}:lambda={},intercept=no,weights=nodes".format(*regression.PROBLEMS[args.data])
+    own = {"data": f"csv:label=label,scale=none:{folder}/0.csv", "shard": "own", "problem": problem}
+    args.options = own | args.options
 
 
 def simulate(args):
@@ -102,9 +117,16 @@ def prepared(args, wan):
         train.load()
         yield lambda site: train.train(args.contender, site, args.sites, options, folder / "swarm")
     elif args.contender == "p2popt":
+        if args.own_files:
+            write_own_files(args, folder)
         subprocess.run([*init, *settings(args)], check=True, capture_output=True)
         node = [P2POPT, "node", "--json", "--log-level", "debug", "--swarm", f"{folder}/swarm/swarm.yaml", "--key"]
-        yield lambda site: os.execv(P2POPT, [*node, f"{folder}/swarm/node-{site}.cert_secret"])
+
+        def run_site(site):
+            own = ["--allow-disclosure", f"{folder}/{site}.csv"] if args.own_files else []
+            os.execv(P2POPT, [*node, f"{folder}/swarm/node-{site}.cert_secret", *own])
+
+        yield run_site
     elif args.contender == "mpi":
         with mpi_job.launched(wan, options, regression.load(args.data, args.sites)):
             yield lambda site: mpi_job.run_site(folder, site)
@@ -130,7 +152,7 @@ def spawn(work, site, wan):
         os._exit(1)
 
 
-def supervise(args, work, wan):
+def supervise(args, work, wan, stopwatch):
     """Play the events, and return the elapsed seconds and the exit status of each site that has ended.
 
     If a site of gloo or sockets fails, all restart from the last iterate as soon as none is dead, as under torchrun.
@@ -158,6 +180,7 @@ def supervise(args, work, wan):
                 if (state := os.waitpid(pid, os.WNOHANG))[0]:
                     del running[site]
                     statuses[site] = os.waitstatus_to_exitcode(state[1])
+            stopwatch.look()
             if restarts_together and (dead or any(statuses.values())):
                 kill(running)
                 statuses.clear()
@@ -172,9 +195,10 @@ def supervise(args, work, wan):
 
 
 def emulate(args, folder):
+    stopwatch = trips.Stopwatch(folder, args.sites)
     with network.Network(args.sites, args.link, folder, args.seed, args.congestion, args.nat) as wan:
         with prepared(args, wan) as work:
-            seconds, statuses = supervise(args, work, wan)
+            seconds, statuses = supervise(args, work, wan, stopwatch)
     result = {
         "ok": statuses == [0] * args.sites,
         "seconds": round(seconds, 2),
@@ -185,6 +209,7 @@ def emulate(args, folder):
         return result
     report = json.loads((folder / "0.json").read_text())
     result["rounds_seconds"] = report["seconds"]
+    result |= stopwatch.count(args.link.delay + args.link.jitter)
     result |= {key: report[key] for key in ("rounds", "loss", "accuracy", "step_seconds") if key in report}
     if args.data in regression.PROBLEMS:
         problem = regression.load(args.data, args.sites)
