@@ -40,15 +40,28 @@ predicted_class(const scored_rows *self, size_t row)
     return best;
 }
 
-/* The softmax probability of class `which`, as 1 / sum_c exp(z_c - z_which). */
+/* Returns the sum of exp(z_c - z_top) over the classes other than `top` and `left_out`. */
 static double
-predicted_probability(const scored_rows *self, size_t row, size_t which)
+sum_below(const scored_rows *self, size_t row, size_t top, size_t left_out)
 {
     double sum = 0;
 
     for (size_t c = 0; c < self->classes; c++)
-        sum += exp(predicted_score(self, row, c) - predicted_score(self, row, which));
-    return 1 / sum;
+        if (c != top && c != left_out)
+            sum += exp(predicted_score(self, row, c) - predicted_score(self, row, top));
+    return sum;
+}
+
+/* The softmax of a row whose highest score is that of class `top`. */
+static void
+predict_probabilities(const scored_rows *self, size_t row, size_t top, double *out)
+{
+    double sum = 0;
+
+    for (size_t c = 0; c < self->classes; c++)
+        sum += out[c] = exp(predicted_score(self, row, c) - predicted_score(self, row, top));
+    for (size_t c = 0; c < self->classes; c++)
+        out[c] /= sum;
 }
 
 /* ---- measures */
@@ -128,39 +141,61 @@ area_under_curve(ranked_row *rows, size_t count)
     return seen[0] > 0 && seen[1] > 0 ? pairs / (seen[0] * seen[1]) : NAN;
 }
 
-/* Log-odds keep the order of probabilities that would round to 1. */
-static double
-log_odds(const scored_rows *self, size_t row, size_t which)
+/* What the log-odds of all classes of a row need. */
+typedef struct {
+    size_t row, truth, top;
+    double below;    /* as from sum_below */
+    double top_odds; /* the log-odds of the class `top` */
+} labelled_row;
+
+static labelled_row
+describe_row(const scored_rows *self, size_t row, size_t top)
 {
-    double top = -INFINITY, sum = 0;
+    size_t second = top == 0;
 
     for (size_t c = 0; c < self->classes; c++)
-        top = c != which ? fmax(top, predicted_score(self, row, c)) : top;
-    for (size_t c = 0; c < self->classes; c++)
-        sum += c != which ? exp(predicted_score(self, row, c) - top) : 0;
-    return predicted_score(self, row, which) - top - log(sum);
+        if (c != top && predicted_score(self, row, c) > predicted_score(self, row, second))
+            second = c;
+    return (labelled_row){ .row = row,
+                           .truth = true_class(self, row),
+                           .top = top,
+                           .below = sum_below(self, row, top, top),
+                           .top_odds = predicted_score(self, row, top) - predicted_score(self, row, second) -
+                                       log1p(sum_below(self, row, second, top)) };
+}
+
+/* Log-odds keep the order of probabilities that would round to 1. */
+static double
+log_odds(const scored_rows *self, const labelled_row *r, size_t which)
+{
+    const double gap = predicted_score(self, r->row, which) - predicted_score(self, r->row, r->top);
+
+    return which == r->top ? r->top_odds : gap - log1p(r->below - exp(gap));
 }
 
 /* Computes the macro-averaged one-vs-rest AUC. */
 static p2p_status
 measure_ranking(const scored_rows *self, p2p_prediction *q)
 {
-    ranked_row *rows = calloc(self->scores.rows, sizeof *rows);
+    ranked_row *ranked = calloc(self->scores.rows, sizeof *ranked);
+    labelled_row *rows = calloc(self->scores.rows, sizeof *rows);
+    size_t count = 0;
     double sum = 0;
 
-    if (rows == NULL)
-        return p2p_fail(P2P_ENOMEM, "no memory to sort %zu rows", self->scores.rows);
-    for (size_t c = 0; c < self->classes; c++) {
-        size_t count = 0;
-
-        for (size_t j = 0; j < self->scores.rows; j++)
-            if (true_class(self, j) < self->classes)
-                rows[count++] = (ranked_row){ log_odds(self, j, c), true_class(self, j) == c };
-        sum += area_under_curve(rows, count);
+    for (size_t j = 0; rows != NULL && j < self->scores.rows; j++)
+        if (true_class(self, j) < self->classes)
+            rows[count++] = describe_row(self, j, q->classes[j]);
+    for (size_t c = 0; ranked != NULL && c < self->classes; c++) {
+        for (size_t i = 0; i < count; i++)
+            ranked[i] = (ranked_row){ log_odds(self, &rows[i], c), rows[i].truth == c };
+        sum += area_under_curve(ranked, count);
     }
+    const bool had_memory = ranked != NULL && rows != NULL;
+
     q->auc = sum / (double)self->classes;
+    free(ranked);
     free(rows);
-    return P2P_OK;
+    return had_memory ? P2P_OK : p2p_fail(P2P_ENOMEM, "no memory to sort %zu rows", self->scores.rows);
 }
 
 /* ---- the prediction */
@@ -177,11 +212,11 @@ classify(const scored_rows *self, bool logits, p2p_prediction *out)
         return p2p_fail(P2P_ENOMEM, "no memory for the classes of %zu rows", self->scores.rows);
     for (size_t j = 0; j < self->scores.rows; j++) {
         classes[j] = predicted_class(self, j);
-        for (size_t c = 0; logits && c < self->classes; c++)
-            *probabilities++ = predicted_probability(self, j, c);
+        if (logits)
+            predict_probabilities(self, j, classes[j], probabilities + j * self->classes);
     }
     measure_classes(self, out);
-    return out->labelled > 0 ? measure_ranking(self, out) : P2P_OK;
+    return out->labelled > 0 && self->classes > 1 ? measure_ranking(self, out) : P2P_OK;
 }
 
 static p2p_status
