@@ -1,16 +1,18 @@
 /*
  * A fast path for parsing the short decimals that dominate data files. A mantissa below 2^53 can be multiplied or
- * divided by a power of ten up to 10^22 in one correctly rounded operation. All other numbers fall back to strtod.
+ * divided by a power of ten up to 10^22 in one correctly rounded operation. Longer fractions take a corrected division, and all other numbers fall back to strtod.
  *
  * Source: Clinger, "How to read floating point numbers accurately", PLDI 1990.
  */
 #include "core/base/decimal.h"
 
 #include <locale.h>
+#include <math.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 /* The mantissa overflows after this number of digits. */
 enum { DIGITS_MAX = 19 };
@@ -55,6 +57,21 @@ slow(const char *text)
     return value;
 }
 
+/*
+ * Divides a mantissa above 2^53, as in the 17 digits with which programs save a double. The remainder of a division is
+ * exact in one fused operation, and gives a correction. Returns false if the result is too close to a tie for that.
+ */
+__attribute__((noinline)) static bool
+divide_long(uint64_t mantissa, double power, double *value)
+{
+    const double margin = 0x1p-40; /* far above the relative error of the correction */
+    const double high = (double)mantissa, low = (double)(int64_t)(mantissa - (uint64_t)high);
+    const double quotient = high / power, correction = (fma(-quotient, power, high) + low) / power;
+
+    *value = quotient + correction * (1 + margin);
+    return *value == quotient + correction * (1 - margin);
+}
+
 double
 p2pi_decimal(const char *text, const char **end)
 {
@@ -75,10 +92,15 @@ p2pi_decimal(const char *text, const char **end)
         return 0;
     }
     *end = scan_exponent(at, &exponent);
-    if (digits > DIGITS_MAX || mantissa > UINT64_C(1) << 53 || exponent < -EXACT_POWER_MAX ||
-        exponent > EXACT_POWER_MAX)
+    /* Zeros before the first other digit do not overflow the mantissa. */
+    if (digits > DIGITS_MAX && (*first != '0' || at - (first + strspn(first, "0.")) > DIGITS_MAX))
         return slow(text);
-    value = exponent < 0 ? (double)(int64_t)mantissa / ten[-exponent] : (double)(int64_t)mantissa * ten[exponent];
+    if (exponent < -EXACT_POWER_MAX || exponent > EXACT_POWER_MAX)
+        return slow(text);
+    if (mantissa <= UINT64_C(1) << 53)
+        value = exponent < 0 ? (double)(int64_t)mantissa / ten[-exponent] : (double)(int64_t)mantissa * ten[exponent];
+    else if (exponent > 0 || !divide_long(mantissa, ten[-exponent], &value))
+        return slow(text);
     return value * (1 - 2 * negative); /* a branch on the sign is hard to predict */
 }
 

@@ -66,6 +66,10 @@ START_TEST(agrees_with_strtod)
         snprintf(text, sizeof text, "%.*e", k % 20, u[0] * pow(10, k % 3 ? 4 * u[1] : 60 * u[1]));
         ck_assert_msg(p2pi_decimal(text, &end) == strtod(text, NULL), "%s", text);
         ck_assert(*end == '\0');
+        snprintf(text, sizeof text, "%.*f", k % 24, u[0] * pow(10, 2 * u[1]));
+        ck_assert_msg(p2pi_decimal(text, &end) == strtod(text, NULL), "%s", text);
+        snprintf(text, sizeof text, "%lld.5", (1LL << 52) + k); /* a tie */
+        ck_assert_msg(p2pi_decimal(text, &end) == strtod(text, NULL), "%s", text);
     }
 }
 END_TEST
