@@ -88,6 +88,32 @@ save(zcert_t *certificate, const p2p_identity *identity, const char *path, const
     return st;
 }
 
+/* ZPL has no escapes, and czmq puts each value between double quotes. Such a name is therefore also stored in hex. */
+static void
+set_name(zcert_t *certificate, const char *name)
+{
+    char shown[P2P_TEXT_MAX], hex[2 * sizeof shown];
+
+    snprintf(shown, sizeof shown, "%s", name);
+    if (strchr(shown, '"') != NULL)
+        zcert_set_meta(certificate, "exact-name", "%s",
+                       sodium_bin2hex(hex, sizeof hex, (const unsigned char *)shown, strlen(shown)));
+    for (char *quote = shown; (quote = strchr(quote, '"')) != NULL;)
+        *quote = '\'';
+    zcert_set_meta(certificate, "name", "%s", shown);
+}
+
+p2p_text
+certificate_name(const char *shown, const char *hex)
+{
+    p2p_text name = { "" };
+
+    if (hex[0] == '\0' ||
+        sodium_hex2bin((unsigned char *)name.s, sizeof name.s - 1, hex, strlen(hex), NULL, NULL, NULL) != 0)
+        snprintf(name.s, sizeof name.s, "%s", shown);
+    return name;
+}
+
 p2p_status
 certificate_write(const char *path, const char *name, const p2p_identity *identity, bool force)
 {
@@ -109,7 +135,7 @@ certificate_write(const char *path, const char *name, const p2p_identity *identi
     zmq_z85_decode(public_key, identity->public_key);
     zmq_z85_decode(secret_key, identity->secret_key);
     certificate = zcert_new_from(public_key, secret_key);
-    zcert_set_meta(certificate, "name", "%s", name);
+    set_name(certificate, name);
     zcert_set_meta(certificate, "signing-key", "%s", signing_key);
     st = save(certificate, identity, path, secret);
     sodium_memzero(secret_key, sizeof secret_key);

@@ -19,6 +19,9 @@ p2p_status certificate_new(p2p_identity *identity);
  */
 p2p_status certificate_write(const char *path, const char *name, const p2p_identity *identity, bool force);
 
+/** Returns the name of a site from the fields `name` and `exact-name` of its certificate. Either may be "". */
+p2p_text certificate_name(const char *shown, const char *hex);
+
 /**
  * Replace a key pair by a new one and keep the old one as PATH.old and PATH.old_secret, in place of any kept before.
  *

@@ -64,14 +64,14 @@ add_host(host_list *self, const char *text, size_t length)
 p2p_status
 host_list_add(host_list *self, const char *text)
 {
-    for (;;) {
-        const size_t length = strcspn(text, ",");
+    static const char separators[] = ",; \t\r\n";
+    const size_t before = self->count;
 
+    for (size_t length; *(text += strspn(text, separators)) != '\0'; text += length) {
+        length = strcspn(text, separators);
         P2P_TRY(add_host(self, text, length));
-        if (text[length] == '\0')
-            return P2P_OK;
-        text += length + 1;
     }
+    return self->count > before ? P2P_OK : p2p_fail(P2P_EINVAL, "expected a host name or address");
 }
 
 bool

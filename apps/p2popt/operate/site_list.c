@@ -1,6 +1,8 @@
 /* The names and public keys of sites that have made their own key pairs. */
 #include "operate/site_list.h"
 
+#include "common/certificate.h"
+
 #include <czmq.h>
 #include <stdbool.h>
 #include <stdlib.h>
@@ -45,7 +47,9 @@ read_certificate(listed_site *site, const char *file)
                       "it contains a secret key, which must stay at its site: expected the public key file");
     else {
         copy_key(site->signing_key, zconfig_get(config, "/metadata/signing-key", ""));
-        take_name(site, zconfig_get(config, "/metadata/name", ""));
+        take_name(site, certificate_name(zconfig_get(config, "/metadata/name", ""),
+                                         zconfig_get(config, "/metadata/exact-name", ""))
+                            .s);
     }
     zconfig_destroy(&config);
     return st;

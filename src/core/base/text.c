@@ -68,7 +68,7 @@ p2pi_text_make_printable(char *text)
 
     for (size_t len; *text != '\0'; text += len) {
         len = read_character(text, &code);
-        if (p2pi_code_is_control(code))
+        if (p2pi_code_is_control(code) || (len == 1 && code >= 0x80))
             *end++ = '?';
         else
             end = (char *)memmove(end, text, len) + len;

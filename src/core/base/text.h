@@ -21,7 +21,7 @@ bool p2pi_code_is_control(uint32_t code);
 bool p2pi_text_is_printable(const char *text);
 /** Returns true if the text is valid UTF-8, and has no control character. */
 bool p2pi_text_is_plain_utf8(const char *text);
-/** Replace each control character by "?". */
+/** Replace each control character and each byte that is not UTF-8 by "?". */
 void p2pi_text_make_printable(char *text);
 
 /** A double in the fewest digits that read back to the same value. */
