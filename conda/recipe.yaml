@@ -28,7 +28,7 @@ requirements:
     - libtool
     - make
     - pkg-config
-  host: [cffi, expat, jansson, libklu, libmicrohttpd, libsodium, minizip, openblas, python >=3.11, yaml, zeromq >=4.3.4, zlib]
+  host: [cffi, expat, jansson, libklu, libmicrohttpd, libsodium, libutf8proc, minizip, openblas, python >=3.11, yaml, zeromq >=4.3.4, zlib]
   run: [cffi, libopenblas, numpy, python]
 
 tests:

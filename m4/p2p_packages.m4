@@ -95,6 +95,7 @@ AC_DEFUN([P2P_PACKAGES], [
 p2p_missing=
 P2P_PACKAGE([ZMQ], [libzmq >= 4.3.4], [libzmq3-dev])
 P2P_PACKAGE([SODIUM], [libsodium >= 1.0.18], [libsodium-dev])
+P2P_PACKAGE([UTF8PROC], [libutf8proc], [libutf8proc-dev])
 AC_CHECK_HEADER([Random123/philox.h], [], [P2P_MISSING([Random123/philox.h], [librandom123-dev])])
 AS_IF([test "$with_blas" = yes], [
   P2P_PACKAGE([BLAS], [openblas], [libopenblas-dev], [--without-blas])
@@ -114,7 +115,7 @@ AS_IF([test "$enable_web" = yes],
   [P2P_PACKAGE([MICROHTTPD], [libmicrohttpd >= 0.9.71], [libmicrohttpd-dev], [--disable-web])])
 AS_IF([test -n "$p2p_missing" && test -z "$PKG_CONFIG"], [P2P_MISSING([pkg-config], [pkg-config])])
 AS_IF([test -n "$p2p_missing"], [AC_MSG_ERROR([these packages are missing (with their names in Debian):$p2p_missing
---enable-small needs only libzmq, libsodium and Random123. See man/p2popt-build.7.])])
+--enable-small needs only libzmq, libsodium, utf8proc and Random123. See man/p2popt-build.7.])])
 ])
 
 # P2P_PACK_RELOCATIONS

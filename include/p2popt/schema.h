@@ -41,6 +41,7 @@ typedef struct {
     size_t site_count;             /* number of nodes among which the rows are partitioned */
     const size_t *site_rows;       /* number of rows at each node, or 0 where unknown */
     const char *const *site_names; /* each node's value of the partitioning column, or NULL without one */
+    const char *const *units;      /* what each column's numbers were written with, such as "%" or "kg", or NULL */
 } p2p_schema;
 
 #ifdef __cplusplus

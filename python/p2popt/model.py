@@ -5,6 +5,7 @@ import logging
 import math
 import os
 import tempfile
+from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
@@ -13,6 +14,7 @@ import numpy as np
 from ._arguments import check_arguments
 from ._data import column_names, data_set
 from ._library import ffi, lib, text
+from ._waiting import stoppable
 from .coefficients import CoefficientTable, Term
 from .errors import InvalidArgument, NotSupported, check, new
 
@@ -164,7 +166,7 @@ class Model:
         """Return a p2p_data. Tabular rows go through a file, so that the library handles levels and missing
         values."""
         if isinstance(rows, (str, os.PathLike)):
-            return _log_notices(self._read(rows))
+            return _log_notices(_until_interrupted(lambda: self._read(rows)))
         if hasattr(rows, "tocsr") or self._info.schema.column_count == 0:
             return data_set(rows)
         with tempfile.TemporaryDirectory() as folder:
@@ -177,7 +179,7 @@ class Model:
     def _read_through(self, path: str, rows: Any) -> Any:
         if self.columns is not None and hasattr(rows, "to_csv"):
             self._frame(rows).to_csv(path, index=False)
-            return _log_notices(self._read(f"csv:header=yes,delimiter=comma,decimal=point:{path}"))
+            return _log_notices(self._read(f"csv:header=yes,rows=all,delimiter=comma,decimal=point:{path}"))
         with open(path, "wb") as file:
             np.save(file, self._table(rows))
         return self._read(f"npy:{path}")
@@ -206,6 +208,18 @@ class Model:
 
     def _read(self, path: str | os.PathLike) -> Any:
         return new("p2p_data", lambda out: lib.p2p_model_read_rows(self._handle, os.fsencode(path), out))
+
+
+def _until_interrupted(read: Callable[[], Any]) -> Any:
+    """Read a file on another thread, so that Ctrl-C can stop it."""
+    stop = [0]
+    is_stopped = ffi.callback("p2p_interrupted_fn", lambda: stop[0])
+
+    def work() -> Any:
+        lib.p2p_reading_interrupt_by(is_stopped)
+        return read()
+
+    return stoppable(work, stop)
 
 
 def _log_notices(data: Any) -> Any:

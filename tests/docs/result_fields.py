@@ -118,7 +118,7 @@ def finish(process):
 
 
 def write_table(path, wards=("east", "west")):
-    rows = [f"{40 + i * 7 % 23},{wards[i % len(wards)]},{i * 5 % 7 % 2}\n" for i in range(120)]
+    rows = [f"{40 + i * 7 % 23} years,{wards[i % len(wards)]},{i * 5 % 7 % 2}\n" for i in range(120)]
     Path(path).write_text("age,ward,ill\n" + "".join(rows))
 
 

@@ -16,6 +16,7 @@ fuzz_programs = \
 	fuzz_model \
 	fuzz_npy \
 	fuzz_offer \
+	fuzz_sheet \
 	fuzz_site_stats \
 	fuzz_proxy \
 	fuzz_survey \
@@ -53,6 +54,11 @@ fuzz_averager_SOURCES = %D%/fuzz_averager.c $(fuzz_driver)
 fuzz_averager_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"averager\"
 fuzz_averager_LDFLAGS = $(fuzz_ldflags)
 fuzz_averager_LDADD = $(internal_ldadd)
+
+fuzz_sheet_SOURCES = %D%/fuzz_sheet.c $(fuzz_driver)
+fuzz_sheet_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"sheet\"
+fuzz_sheet_LDFLAGS = $(fuzz_ldflags)
+fuzz_sheet_LDADD = $(internal_ldadd)
 
 fuzz_checkpoint_SOURCES = %D%/fuzz_checkpoint.c $(fuzz_driver)
 fuzz_checkpoint_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"checkpoint\"

@@ -18,13 +18,13 @@ is_relocatable() {
         said moved.out I/moved/include L/moved/lib
 }
 check "the paths follow the prefix of a moved installation" is_relocatable
-links_statically() { flags_of --static --libs >static.out && said static.out -lzmq -lsodium -ljansson && ! grep microhttpd static.out; }
+links_statically() { flags_of --static --libs >static.out && said static.out -lzmq -lsodium -lutf8proc -ljansson && ! grep microhttpd static.out; }
 check "static linking names the libraries that the library uses" links_statically
 # The build may lack libp2popt.a, so the test requires the functions that the shared library imports instead. Those
 # of ZeroMQ and of the C library have their own dependencies or symbol versions, and are left out.
 links_archives() {
     needed=$(nm -Du "$BUILDDIR/.libs/libp2popt.so" |
-        sed -nE 's/^ *U ((klu|d(ge|po|sy)[a-z]+_|cblas|openblas|yaml|XML|json|zip|unz|gz|crypto|sodium)[^@]*).*/-Wl,--require-defined=\1/p')
+        sed -nE 's/^ *U ((klu|d(ge|po|sy)[a-z]+_|cblas|openblas|yaml|XML|json|zip|unz|gz|crypto|sodium|utf8proc)[^@]*).*/-Wl,--require-defined=\1/p')
     archives=$(flags_of --static --libs | tr ' ' '\n' | grep -vx -e -lp2popt -e -lzmq -e -lm)
     echo 'int main(void) { return 0; }' >main.c && [ -n "$needed" ] && cc main.c -o main $needed -Wl,-Bstatic $archives -Wl,-Bdynamic -lm
 }

@@ -9,10 +9,10 @@ unless() {
     if [ -z "$1" ]; then shift && check "$@"; else check "$2 # SKIP $1" true; fi
 }
 
-# ---- configure on a machine that has only two packages
+# ---- configure on a machine that has only three packages
 
 mkdir packages
-for name in libzmq libsodium; do
+for name in libzmq libsodium libutf8proc; do
     printf 'Name: %s\nDescription: -\nVersion: %s\nLibs: %s\n' $name "$(pkg-config --modversion $name)" \
         "$(pkg-config --libs $name)" >packages/$name.pc
 done
@@ -29,12 +29,12 @@ names_all_missing() {
         said out "$package, or configure with --disable-formats" || return 1
     done
 }
-needs_only_two() { configures --enable-small && said out "BLAS: no, KLU: no, YAML: no, formats: no, tool: no, web page: no"; }
+needs_only_three() { configures --enable-small && said out "BLAS: no, KLU: no, YAML: no, formats: no, tool: no, web page: no"; }
 adds_needed_parts() { ! configures --enable-small --enable-web && said out libczmq-dev libyaml-dev libjansson-dev && ! grep openblas out; }
 refuses() { message=$1 && shift && ! configures "$@" && said out "$message"; }
 [ ! -e "$SRCDIR/config.status" ] && in_tree= || in_tree="the source folder is configured"
 unless "$in_tree" "the default names all missing packages at once" names_all_missing
-unless "$in_tree" "--enable-small needs only libzmq and libsodium" needs_only_two
+unless "$in_tree" "--enable-small needs only libzmq, libsodium and utf8proc" needs_only_three
 unless "$in_tree" "a part turns on the parts that it needs" adds_needed_parts
 unless "$in_tree" "a part without its needs is refused" refuses "the tool needs the formats" --enable-tool --disable-formats
 unless "$in_tree" "a value other than yes and no is refused" refuses "--with-blas=mkl: expected yes or no" --with-blas=mkl
@@ -52,13 +52,13 @@ check "the sources include no header of another package" includes_no_other_packa
 check "make install succeeds" env MAKEFLAGS= make -s -C "$BUILDDIR" install DESTDIR="$root"
 folder_of() { dirname "$(find "$root" -name "$1")"; }
 lib=$(folder_of libp2popt.la) man7=$(folder_of p2popt-build.7)
-names_two_libraries() {
+names_three_libraries() {
     readelf -d "$lib/libp2popt.so" | sed -n 's/.*NEEDED.*\[lib\([^.]*\).*/-l\1/p' >linked
     for file in linked "$lib/pkgconfig/p2popt.pc" "$lib/cmake/p2popt/p2popt-config.cmake"; do
-        is "$(tr ' "' '\n\n' <"$file" | sed -n 's/^-l//p' | grep -vxE 'p2popt|c|m|dl|pthread|gcc_s' | sort | xargs)" "sodium zmq" "$file" || return 1
+        is "$(tr ' "' '\n\n' <"$file" | sed -n 's/^-l//p' | grep -vxE 'p2popt|c|m|dl|pthread|gcc_s' | sort | xargs)" "sodium utf8proc zmq" "$file" || return 1
     done
 }
-check "the library, pkg-config and CMake name only libzmq and libsodium" names_two_libraries
+check "the library, pkg-config and CMake name only libzmq, libsodium and utf8proc" names_three_libraries
 has_no_tool() { ! find "$root" -name bin -o -name '*.service' -o -name '*.claim' -o -name '*.js' | grep .; }
 check "no file of the tool is installed" has_no_tool
 

@@ -78,9 +78,9 @@ check "with a robust aggregator, all sites get the same means" robust_sums
 misspelt() {
     data=csv:label=germ:mine.csv
     for i in 0 1 2; do printf 'x,germ\n0.5,none\n2.5,viral\n' >$i/mine.csv; done
-    sed -i s/viral/Viral/ 2/mine.csv
+    sed -i s/viral/vi-ral/ 2/mine.csv
     swarm own --problem softmax --rounds 2 --tolerance 0 &&
-        said 0.err 'the sites have 3 classes: "Viral", "none", "viral"' 'column "germ": node 2 has a level that differs'
+        said 0.err 'the sites have 3 classes: "none", "vi-ral", "viral"' 'column "germ": node 2 has a level that differs'
 }
 check "each site is shown the classes of all sites" misspelt
 # Each feature occurs in one of the three rows. Its loss has the slope 1 / (1 + exp |x|) / 3, which must balance that

@@ -120,14 +120,14 @@ dry_run() { "$P2POPT" node --swarm west/swarm.yaml --dry-run "$@" >out 2>err; }
 other_class() {
     table 1 'cost = cost > 20000 ? "yes" : "no"' >yes.csv || return 1
     found yes.csv || return 1
-    sed '5s/[a-z]*$/Yes/' yes.csv >typo.csv || return 1
+    sed '5s/[a-z]*$/yse/' yes.csv >typo.csv || return 1
     dry_run yes.csv || return 1
     ! dry_run typo.csv || return 1
-    said err '"Yes" in row 4'
+    said err '"yse" in row 4'
 }
 check "a third class is found before the start" other_class
 
-classifier() { found yes.csv --problem "$1" && dry_run yes.csv && ! dry_run typo.csv && said err '"Yes" in row 4'; }
+classifier() { found yes.csv --problem "$1" && dry_run yes.csv && ! dry_run typo.csv && said err '"yse" in row 4'; }
 check "also by svm" classifier svm
 check "and by softmax with a given number of classes" classifier softmax:classes=2
 

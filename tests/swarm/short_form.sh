@@ -84,9 +84,7 @@ check "names are no label" refuses y,x '"N" j, x' 'too many different texts for 
 check "a label needs two values" refuses y,x '1, x' 'has the same value in all rows'
 check "the alphabet chooses no event" refuses y,x 'j % 3 ? "LIVING" : "DECEASED", x' 'logistic:positive=TEXT'
 check "a model needs a feature" refuses y,id 'ill, j' 'no feature remains'
-check "a wrong label gets a suggestion" refuses Y,x 'ill, x' 'did you mean Y?'
-check "a title above the header gets a remedy" refuses 'Patients\ny,x,z' 'ill, x, j' \
-    'no title or comment above the header'
+check "a wrong label gets a suggestion" refuses x,y_ 'ill, x' 'such as "y_"'
 
 # The numbers are from Logit of statsmodels.
 is_optimal() {

@@ -71,7 +71,7 @@ labels() { # AWK WARNING
         all_said "warning: column \"ill\": node 1 $2" "expected the same spelling at all sites"
 }
 check "all sites are warned if the labels of one site give too many classes" \
-    labels 'sub(/y/, "Y", ill)' "has a level that differs"
+    labels 'sub(/yes/, "y-es", ill)' "has a level that differs"
 check "also if only that site can notice it" labels 'sub(/yes/, "ja", ill)' "has different levels"
 
 empty() { # MISSING AWK COLUMN

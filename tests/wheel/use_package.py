@@ -44,5 +44,5 @@ with concurrent.futures.ThreadPoolExecutor() as threads:
     np.testing.assert_allclose([run.result() for run in concurrent.futures.as_completed(runs)], 2, atol=1e-3)
 
 loaded = [line.split()[-1] for line in Path("/proc/self/maps").read_text().splitlines()]
-for library in "libzmq", "libsodium", "libopenblas", "libklu":
+for library in "libzmq", "libsodium", "libutf8proc", "libopenblas", "libklu":
     assert any(f"p2popt.libs/{library}" in path for path in loaded), library

@@ -115,7 +115,7 @@ take(sweep *s, p2p_swarm *checked, int opt)
         s->output = optarg;
         break;
     case OPTION_NODES:
-        command_integer(&self, "nodes", optarg, 1, 10000000);
+        command_integer(&self, "nodes", optarg, 1, 1000000);
         add_value(s, "nodes", optarg);
         break;
     case OPTION_RATIO:

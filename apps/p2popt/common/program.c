@@ -116,6 +116,7 @@ prepare_process(void)
     /* Several nodes share a machine, and results must not depend on the number of its processors. */
     p2pi_dense_use_one_thread();
     p2p_reading_observe(data_file_progress, NULL);
+    p2p_reading_interrupt_by(signals_stopped);
 }
 
 static int

@@ -262,8 +262,7 @@ node_request_place_output(node_request *self, const p2p_swarm *swarm)
 }
 
 /*
- * Command-line options override those from the file and the configuration. A file with an unknown suffix is read as
- * text.
+ * Command-line options override those from the file and the configuration. A pipe is read as text.
  */
 p2p_status
 node_request_place_table(const node_request *self, p2p_swarm *swarm)

@@ -6,6 +6,7 @@
 #include "common/output_file.h"
 #include "run/model_output.h"
 
+#include <p2popt/internal/statistics.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -22,7 +23,6 @@ typedef struct {
 
 /* ---- the table of predictions */
 
-/* Quotes follow RFC 4180. */
 static void
 print_class(const job *self, const char *prefix, size_t which, FILE *out)
 {
@@ -30,14 +30,8 @@ print_class(const job *self, const char *prefix, size_t which, FILE *out)
 
     if (label->level_count == 0)
         fprintf(out, "%s%.17g", prefix, self->info->schema->classes[which]);
-    else if (strpbrk(label->levels[which], ",\"\r\n") == NULL)
-        fprintf(out, "%s%s", prefix, label->levels[which]);
-    else {
-        fprintf(out, "\"%s", prefix);
-        for (const char *c = label->levels[which]; *c != '\0'; c++)
-            fprintf(out, *c == '"' ? "\"%c" : "%c", *c);
-        fputc('"', out);
-    }
+    else
+        p2p_csv_put_text(out, prefix, label->levels[which]);
 }
 
 /* Without probabilities, the table has the scores. A single score belongs to the second class. */

@@ -21,6 +21,12 @@ typedef void p2p_reading_fn(void *user, const char *path, int pass, double fract
 /** Set the callback for all files that the calling thread reads, directly or through a node. NULL removes it. */
 P2P_API void p2p_reading_observe(p2p_reading_fn *observer, void *user);
 
+/** Returns a value other than 0 to make the reading fail with P2P_ECANCELED. It is called many times a second. */
+typedef int p2p_interrupted_fn(void);
+
+/** Set that function for all files that the calling thread reads. NULL removes it. */
+P2P_API void p2p_reading_interrupt_by(p2p_interrupted_fn *is_interrupted);
+
 #ifdef __cplusplus
 }
 #endif

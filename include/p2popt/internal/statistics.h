@@ -4,6 +4,7 @@
 
 #include <p2popt/internal/objective.h>
 #include <p2popt/model.h>
+#include <stdio.h>
 
 #ifdef __cplusplus
 extern "C" {
@@ -67,6 +68,9 @@ P2P_API p2p_status p2p_coefficient_table_write(const p2p_coefficient_table *self
  * `cap` bytes, including the NUL; P2P_COEFFICIENT_LINE_MAX * (terms + caveats + 6) bytes are sufficient.
  */
 P2P_API void p2p_coefficient_table_format(const p2p_coefficient_table *self, size_t most, char *text, size_t cap);
+
+/** Write a plain prefix and a text as one cell of a CSV file. An apostrophe keeps the text from becoming a formula. */
+P2P_API void p2p_csv_put_text(FILE *stream, const char *prefix, const char *text);
 
 #ifdef __cplusplus
 }

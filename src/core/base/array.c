@@ -40,7 +40,7 @@ read_stream(p2p_array *out, FILE *stream, const char *path)
     p2pi_npy npy;
 
     P2P_TRY(p2pi_npy_read(&npy, &layout, stream, path));
-    if (layout.field_count > 1 || p2pi_npy_is_text(layout.fields))
+    if (layout.entry > layout.fields->size || p2pi_npy_is_text(layout.fields))
         return p2p_fail(P2P_EPARSE, "%s: an array of text or records: expected numbers", path);
     *out = (p2p_array){
         .data = malloc(layout.bytes), .rows = npy.rows, .cols = npy.cols, .axes = npy.axes, .type = npy.type

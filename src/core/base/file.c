@@ -9,6 +9,7 @@
 #include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -231,7 +232,7 @@ p2pi_file_stem(const char *path, const char *suffix)
 {
     const size_t len = strlen(path), tail = strlen(suffix);
 
-    return len > tail && strcmp(path + len - tail, suffix) == 0 ? len - tail : 0;
+    return len > tail && strcasecmp(path + len - tail, suffix) == 0 ? len - tail : 0;
 }
 
 bool

@@ -40,7 +40,7 @@ bool p2pi_file_put(int fd, const void *bytes, size_t len);
 /** Read a whole file of at most limit bytes. *out is from malloc, and a NUL follows. P2P_EIO, P2P_ENOMEM. */
 p2p_status p2pi_file_read(const char *path, size_t limit, uint8_t **out, size_t *len);
 
-/** Length of a path without the suffix. 0 if the path does not end with the suffix. */
+/** Length of a path without the suffix. 0 if the path does not end with the suffix, in any case. */
 size_t p2pi_file_stem(const char *path, const char *suffix);
 
 /**

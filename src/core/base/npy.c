@@ -9,8 +9,10 @@
 
 #include "core/base/cursor.h"
 #include "core/base/file.h"
+#include "core/base/utf8.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <string.h>
 
 static const uint8_t magic[6] = { 0x93, 'N', 'U', 'M', 'P', 'Y' };
@@ -20,6 +22,7 @@ enum { HEADER_MAX = 16384, TEXT_MAX = 1 << 20 };
 /* A reading position in the dictionary's text. */
 typedef struct {
     const char *at, *path;
+    bool is_utf8;
 } text;
 
 static void
@@ -93,6 +96,71 @@ read_field(text *t, p2pi_npy_layout *layout)
     return P2P_OK;
 }
 
+/* Reads an escape of Python's repr after its backslash. */
+static uint32_t
+read_escape(text *t)
+{
+    static const char letters[] = "ntr", controls[] = "\n\t\r";
+    const char letter = *t->at++;
+    const size_t digits = 2 * (letter == 'x') + 4 * (letter == 'u') + 8 * (letter == 'U');
+    char hex[9] = "";
+
+    if (digits == 0 || strspn(t->at, "0123456789abcdefABCDEF") < digits)
+        return (uint8_t)(strchr(letters, letter) != NULL ? controls[strchr(letters, letter) - letters] : letter);
+    memcpy(hex, t->at, digits);
+    t->at += digits;
+    return (uint32_t)strtoul(hex, NULL, 16);
+}
+
+/* A name is the repr of a string, in Latin-1 before version 3. One that is too long is cut. */
+static p2p_status
+read_name(text *t, char name[P2PI_NPY_NAME])
+{
+    size_t len = 0;
+
+    skip_space(t);
+    const char quote = *t->at;
+
+    if (quote != '\'' && quote != '"')
+        return malformed(t, "the name of a field");
+    for (t->at++; *t->at != quote;) {
+        uint32_t code = (uint8_t)*t->at;
+        const size_t bytes = t->is_utf8 ? p2pi_utf8_read(t->at, &code) : 1;
+
+        if (code == 0 || bytes == 0 || (code == '\\' && t->at[1] == '\0'))
+            return malformed(t, "the name of a field");
+        t->at += bytes;
+        code = code == '\\' ? read_escape(t) : code;
+        if (len + 4 < P2PI_NPY_NAME)
+            len += p2pi_utf8_write(name + len, code);
+    }
+    t->at++;
+    name[len] = '\0';
+    return take(t, ",") || take(t, "),") ? P2P_OK : malformed(t, "a name and a type");
+}
+
+/* A field with a title has the name ('title', 'name'). An aligned type has padding, such as ('', '|V4'). */
+static p2p_status
+read_named_field(text *t, p2pi_npy_layout *layout)
+{
+    char name[P2PI_NPY_NAME];
+    size_t padding;
+
+    if (take(t, "("))
+        P2P_TRY(read_name(t, name));
+    P2P_TRY(read_name(t, name));
+    if (name[0] == '\0' && take(t, "'|V")) {
+        if (!read_size(t, &padding) || padding > TEXT_MAX || !take(t, "'"))
+            return malformed(t, "the size of the padding");
+        layout->entry += padding;
+        return P2P_OK;
+    }
+    if (layout->field_count == P2PI_NPY_FIELDS)
+        return malformed(t, "1 to 256 fields, each with a name and a type");
+    strcpy(layout->fields[layout->field_count].name, name);
+    return read_field(t, layout);
+}
+
 /* The type of records is a list: [('age', '<i8'), ('town', '<U8')] */
 static p2p_status
 read_type(text *t, p2pi_npy_layout *layout)
@@ -100,15 +168,11 @@ read_type(text *t, p2pi_npy_layout *layout)
     if (!take(t, "["))
         return read_field(t, layout);
     do {
-        if (layout->field_count == P2PI_NPY_FIELDS || !take(t, "('"))
+        if (!take(t, "("))
             return malformed(t, "1 to 256 fields, each with a name and a type");
-        snprintf(layout->fields[layout->field_count].name, sizeof layout->fields->name, "%.*s",
-                 (int)strcspn(t->at, "'"), t->at);
-        t->at += strcspn(t->at, "'");
-        take(t, "',");
-        P2P_TRY(read_field(t, layout));
+        P2P_TRY(read_named_field(t, layout));
     } while (take(t, "),"));
-    return take(t, ")]") ? P2P_OK : malformed(t, "fields with one value each");
+    return layout->field_count > 0 && take(t, ")]") ? P2P_OK : malformed(t, "fields with one value each");
 }
 
 static p2p_status
@@ -207,7 +271,7 @@ p2pi_npy_read(p2pi_npy *out, p2pi_npy_layout *layout, FILE *stream, const char *
     uint8_t start[LENGTH_AT + sizeof(uint32_t)];
     size_t width, len;
     p2pi_reader r;
-    text t = { header, path };
+    text t = { .at = header, .path = path };
 
     if (p2pi_file_get(stream, start, LENGTH_AT) != LENGTH_AT)
         return short_header(stream, path);
@@ -216,6 +280,7 @@ p2pi_npy_read(p2pi_npy *out, p2pi_npy_layout *layout, FILE *stream, const char *
     if (start[MAJOR_AT] < 1 || start[MAJOR_AT] > 3)
         return p2p_fail(P2P_EPARSE, "%s: .npy version %u.%u: expected 1.0, 2.0 or 3.0", path, start[MAJOR_AT],
                         start[MINOR_AT]);
+    t.is_utf8 = start[MAJOR_AT] == 3;
     width = start[MAJOR_AT] == 1 ? 2 : 4;
     if (p2pi_file_get(stream, start + LENGTH_AT, width) != width)
         return short_header(stream, path);

@@ -14,11 +14,11 @@ typedef struct {
     p2p_dtype type;
 } p2pi_npy;
 
-enum { P2PI_NPY_FIELDS = 256 };
+enum { P2PI_NPY_FIELDS = 256, P2PI_NPY_NAME = 256 };
 
 /** A plain entry has one field without a name. */
 typedef struct {
-    char name[64];
+    char name[P2PI_NPY_NAME];
     char kind; /* f, i, u, b: float, signed, unsigned, bool. S, U: text in bytes or in UTF-32 */
     bool big_endian;
     size_t size, offset; /* bytes */

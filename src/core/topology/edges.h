@@ -25,9 +25,10 @@ typedef struct {
     char source[1024];                               /* a file's path for messages; "": not from a file */
     bool drop_loops;                                 /* loops carry no weight and are left out */
     bool directed;                                   /* some edge had a direction, which was not kept */
-    bool arcs;                                       /* edges are (from, to), and stay so */
-    size_t left_out;                                 /* nodes of smaller components that were dropped */
-    bool partial; /* the file has only some nodes of the swarm, so its numbers are the ranks */
+    bool keeps_directions; /* set before reading a file: an edge that is marked as undirected gives two arcs */
+    bool arcs;             /* edges are (from, to), and stay so */
+    size_t left_out;       /* nodes of smaller components that were dropped */
+    bool partial;          /* the file has only some nodes of the swarm, so its numbers are the ranks */
     p2pi_wanted_weights wanted;
     const char *const *sites; /* the names of the swarm, as in site_names.h; or NULL */
     char notice[256];         /* guesses of the reader */

@@ -2,6 +2,7 @@
 #include "core/topology/generator.h"
 
 #include "core/base/decimal.h"
+#include "core/base/delimited/sheet.h"
 #include "core/base/fail.h"
 #include "core/base/file.h"
 #include "core/base/grow.h"
@@ -53,7 +54,7 @@ add_position(positions *self, position p)
 static size_t
 read_position(const char *text, const char *end, position *out)
 {
-    static const char separators[] = ":, \t\r";
+    static const char separators[] = ":, \t";
     size_t axes = 0;
 
     for (const char *next; (text += strspn(text, separators)) < end; text = next) {
@@ -69,13 +70,13 @@ read_position(const char *text, const char *end, position *out)
 }
 
 static p2p_status
-read_list(positions *self, const char *text, const char *separator)
+read_list(positions *self, const char *text)
 {
     enum { QUOTED_MAX = 40 };
     size_t expected = 0;
 
     while (*text != '\0') {
-        const int len = (int)strcspn(text, separator);
+        const int len = (int)strcspn(text, "/");
         position p = { 0 };
         const size_t axes = read_position(text, text + len, &p);
 
@@ -85,24 +86,113 @@ read_list(positions *self, const char *text, const char *separator)
                             "position of rank %zu is \"%.*s\": expected 1 to 3 numbers, as many as rank 0",
                             self->count, len < QUOTED_MAX ? len : QUOTED_MAX, text);
         P2P_TRY(add_position(self, p));
-        text += len + strspn(text + len, separator);
+        text += len + strspn(text + len, "/");
     }
+    return P2P_OK;
+}
+
+/* The coordinates are the columns of numbers, except one that numbers the nodes. */
+typedef struct {
+    positions *all;
+    p2pi_sheet sheet;
+    size_t columns[AXES], axes;
+} position_file;
+
+static bool
+names_nodes(const p2pi_sheet *sheet, size_t k)
+{
+    char key[P2PI_WORD_KEY] = "";
+
+    if (!sheet->has_header)
+        return false;
+    if (k > 0 || !sheet->has_row_names)
+        p2pi_word_key(key, sheet->head->texts[sheet->left + k - sheet->has_row_names]);
+    return key[0] == '\0' || p2pi_is_among(p2pi_span_of(key), "id|node|rank|index|name|site|no|no.|nr|#");
+}
+
+static bool
+has_only_words(const p2pi_sheet *sheet, size_t k)
+{
+    p2pi_spelled_number number;
+    size_t words = 0;
+
+    for (const p2pi_sheet_record *r = sheet->head + sheet->has_header; r < sheet->head + sheet->head_count; r++) {
+        const char *text = sheet->left + k < r->count && !r->is_comment ? r->texts[sheet->left + k] : "";
+
+        if (p2pi_spelled_number_read(text, &number))
+            return false;
+        words += text[0] != '\0';
+    }
+    return words > 0;
+}
+
+static p2p_status
+take_row(void *user, const p2pi_cells *row)
+{
+    position_file *self = user;
+    position p = { 0 };
+
+    for (size_t k = 0; self->all->count == 0 && k < row->count; k++) {
+        if (names_nodes(&self->sheet, k) || has_only_words(&self->sheet, k))
+            continue;
+        if (self->axes == AXES)
+            return p2p_fail(P2P_EPARSE, "%zu columns: expected 1 to 3 coordinates", row->count);
+        self->columns[self->axes++] = k;
+    }
+    for (size_t i = 0; i < self->axes; i++)
+        if (isnan(p.at[i] = row->numbers[self->columns[i]]))
+            return p2p_fail(P2P_EPARSE, "position of rank %zu has \"%.40s\": expected a number", self->all->count,
+                            row->texts[self->columns[i]]);
+    return self->axes > 0 ? add_position(self->all, p) : p2p_fail(P2P_EPARSE, "expected 1 to 3 coordinates");
+}
+
+/* pandas calls its columns 0 and 1, after an empty name for the row numbers. */
+static bool
+has_header(const p2pi_sheet *sheet)
+{
+    p2pi_spelled_number number;
+
+    for (size_t k = 0; k < sheet->head->count && sheet->head->texts[sheet->left][0] != '\0'; k++)
+        if (p2pi_spelled_number_read(sheet->head->texts[k], &number))
+            return false;
+    return sheet->head_count > 1;
+}
+
+static p2p_status
+read_sheet(position_file *self)
+{
+    p2pi_sheet *sheet = &self->sheet;
+
+    P2P_TRY(p2pi_arena_new(&sheet->arena));
+    P2P_TRY(p2pi_sheet_open(sheet));
+    if (sheet->head_count == 0)
+        return P2P_OK;
+    P2P_TRY(p2pi_sheet_begin(sheet, has_header(sheet)));
+    P2P_TRY(p2pi_sheet_read(sheet, take_row, self));
+    for (size_t i = 0; i < self->axes; i++)
+        if (sheet->formats[self->columns[i]].problem != NULL)
+            return p2p_fail(P2P_EPARSE, "%s: expected numbers with a decimal point and no thousands separator",
+                            sheet->formats[self->columns[i]].problem);
     return P2P_OK;
 }
 
 static p2p_status
 read_file(positions *self, const char *path)
 {
-    uint8_t *text;
-    size_t len;
+    p2pi_text_file text = { .path = path };
+    position_file file = { .all = self,
+                           .sheet = { .path = path, .read_lines = p2pi_text_file_lines, .file = &text } };
+    uint8_t *bytes;
     p2p_status st;
 
-    P2P_TRY(p2pi_file_read(path, FILE_MAX, &text, &len));
-    st = read_list(self, (const char *)text, "\r\n");
-    free(text);
-    if (st == P2P_OK)
-        return P2P_OK;
-    return p2pi_fail_context(st, "%s", path);
+    P2P_TRY(p2pi_file_read(path, FILE_MAX, &bytes, &text.bytes.len));
+    text.bytes.at = (const char *)bytes;
+    /* X:Y, as in the option `positions` */
+    file.sheet.delimiter = text.bytes.at[strspn(text.bytes.at, "0123456789+-.eE")] == ':' ? ':' : '\0';
+    st = read_sheet(&file);
+    p2pi_arena_destroy(&file.sheet.arena);
+    free(bytes);
+    return st;
 }
 
 /* Places the nodes uniformly in the unit square, with 30 random bits per coordinate. */
@@ -127,7 +217,7 @@ find_positions(positions *self, const p2pi_graph_request *r)
     if (p->file.s[0] != '\0')
         P2P_TRY(read_file(self, p->file.s));
     else if (p->positions.s[0] != '\0')
-        P2P_TRY(read_list(self, p->positions.s, "/"));
+        P2P_TRY(read_list(self, p->positions.s));
     else
         P2P_TRY(draw_positions(self, r->nodes, r->draws));
     if (p->file.s[0] != '\0' && p->positions.s[0] != '\0')

@@ -20,6 +20,8 @@ libinternal_la_SOURCES += \
 	%D%/files/graph_lines.h \
 	%D%/files/graph_reader.c \
 	%D%/files/graph_reader.h \
+	%D%/files/graph_sheet.c \
+	%D%/files/graph_sheet.h \
 	%D%/files/graph_tokens.c \
 	%D%/files/graph_tokens.h \
 	%D%/files/list_guess.c \

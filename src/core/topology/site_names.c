@@ -6,6 +6,7 @@
 #include "core/base/fail.h"
 #include "core/base/text.h"
 #include "core/base/token.h"
+#include "core/base/word_index.h"
 
 #include <stdbool.h>
 #include <stdio.h>
@@ -20,22 +21,11 @@ is_number(const char *name)
     return name == NULL || name[strspn(name, "0123456789")] == '\0';
 }
 
-/* Returns the number of nodes if no site has the name. */
-static size_t
-find_site(const p2pi_edges *edges, const char *name)
-{
-    size_t rank = 0;
-
-    while (rank < edges->nodes && (edges->sites[rank] == NULL || strcmp(edges->sites[rank], name) != 0))
-        rank++;
-    return rank;
-}
-
 /* igraph and yEd write the ids n0, n1, ... for nodes without a name. They are names only if a site is called n0. */
 static bool
 has_names(const p2pi_edges *edges)
 {
-    const bool skips_ids = find_site(edges, "n0") == edges->nodes;
+    const bool skips_ids = p2pi_word_among("n0", edges->sites, edges->nodes) == P2PI_NO_WORD;
     size_t numbers = 0, ids = 0;
     char id[32];
 
@@ -61,15 +51,17 @@ refuse_name(const p2pi_edges *edges, const char *name)
 
 /* A node without a name has its own number in the file. */
 static p2p_status
-find_ranks(const p2pi_edges *edges, uint32_t *rank_of, bool *is_taken)
+find_ranks(const p2pi_edges *edges, p2pi_word_index *sites, uint32_t *rank_of, bool *is_taken)
 {
+    for (size_t rank = 0; rank < edges->nodes; rank++)
+        P2P_TRY(p2pi_word_index_add(sites, edges->sites[rank] != NULL ? edges->sites[rank] : ""));
     for (size_t i = 0; i < edges->nodes; i++) {
         const char *name = edges->names[i];
         size_t rank = i;
 
         if (name != NULL && !p2pi_token_size(p2pi_span_of(name), 0, edges->nodes - 1, &rank))
-            rank = find_site(edges, name);
-        if (rank == edges->nodes)
+            rank = p2pi_word_index_find(sites, name);
+        if (rank == P2PI_NO_WORD)
             return refuse_name(edges, name);
         if (is_taken[rank])
             return p2p_fail(P2P_EINVAL, "%s: two nodes refer to the site of rank %zu (%s): expected each site once",
@@ -95,6 +87,7 @@ reorder(p2pi_edges *edges, const uint32_t *rank_of, char **names)
 p2p_status
 p2pi_edges_match_sites(p2pi_edges *edges)
 {
+    p2pi_word_index sites = { 0 };
     uint32_t *rank_of;
     bool *is_taken;
     char **names;
@@ -108,9 +101,10 @@ p2pi_edges_match_sites(p2pi_edges *edges)
     if (rank_of == NULL || is_taken == NULL || names == NULL)
         st = p2pi_fail_memory("node names", edges->nodes * sizeof *names);
     else
-        st = find_ranks(edges, rank_of, is_taken);
+        st = find_ranks(edges, &sites, rank_of, is_taken);
     if (st == P2P_OK)
         reorder(edges, rank_of, names);
+    p2pi_word_index_clear(&sites);
     free(names);
     free(is_taken);
     free(rank_of);

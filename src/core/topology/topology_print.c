@@ -72,7 +72,7 @@ print_list(const p2p_topology *self, bool weighted, FILE *stream)
     each_edge(self, weighted ? P2P_TOPOLOGY_EDGES : P2P_TOPOLOGY_PLAIN, stream);
 }
 
-/* A text between double quotes of DOT. */
+/* A text between double quotes of DOT. Graphviz would copy an entity such as &nbsp; into its SVG. */
 static void
 print_quoted(const char *text, FILE *stream)
 {
@@ -81,6 +81,8 @@ print_quoted(const char *text, FILE *stream)
         if (*text == '"' || *text == '\\')
             fputc('\\', stream);
         fputc(*text, stream);
+        if (*text == '&')
+            fputs("amp;", stream);
     }
     fputc('"', stream);
 }

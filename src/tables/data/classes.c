@@ -101,8 +101,7 @@ p2pi_event_is_evident(const char *no, const char *yes)
     for (size_t i = 0; i < sizeof pairs / sizeof *pairs; i++)
         if (strcasecmp(no, pairs[i][0]) == 0 && strcasecmp(yes, pairs[i][1]) == 0)
             return true;
-    return p2pi_cell_number(no, &low) != P2PI_NO_NUMBER && p2pi_cell_number(yes, &high) != P2PI_NO_NUMBER &&
-           low < high;
+    return p2pi_cell_number(no, &low) && p2pi_cell_number(yes, &high) && low < high;
 }
 
 p2p_status

@@ -118,28 +118,51 @@ confirm_numbers(const profile_list *e, size_t i, p2pi_profile *out)
     return P2P_OK;
 }
 
-/* Keeps the levels that more than f sites have. A site lists each level once, so the length of a run in the sorted
- * list is its number of sites. The row counts of the levels are not confirmed, and are set to 1. */
+/* Keeps the levels that more than f sites have. Each site counts once, whatever its rows. The row counts of the levels
+ * are not confirmed, and are set to 1. */
 static p2p_status
 confirm_levels(const profile_list *e, size_t i, p2pi_column_profile *out)
 {
     size_t total = 0, count = 0;
+    p2pi_word_index seen;
 
     for (size_t site = 0; site < e->count; site++)
         total += column_of(e, site, i)->level_count;
     if ((out->tallies = p2pi_arena_array(e->arena, total + 1, sizeof *out->tallies)) == NULL)
         return P2P_ENOMEM;
+    P2P_TRY(p2pi_word_index_reserve(&seen, total, e->arena));
     for (size_t site = 0; site < e->count; site++)
-        for (size_t k = 0; k < column_of(e, site, i)->level_count; k++)
-            out->tallies[count++] = (p2pi_tally){ column_of(e, site, i)->levels[k], 1, 1 };
-    qsort(out->tallies, total, sizeof *out->tallies, p2pi_tally_order);
-    for (size_t first = 0, end = 0; first < total && out->tally_count < P2PI_LEVELS_MAX; first = end) {
-        while (end < total && p2pi_tally_order(&out->tallies[first], &out->tallies[end]) == 0)
-            end++;
-        if (end - first > e->f)
-            out->tallies[out->tally_count++] = out->tallies[first];
-    }
+        for (size_t k = 0; k < column_of(e, site, i)->level_count; k++) {
+            const p2pi_column_profile *c = column_of(e, site, i);
+            size_t at = p2pi_word_index_find(&seen, c->levels[k]);
+
+            if (at == P2PI_NO_WORD || p2pi_word_index_find(&c->by_level, out->tallies[at].word) != k) {
+                P2P_TRY(p2pi_word_index_add(&seen, c->levels[k]));
+                out->tallies[at = count++].word = c->levels[k];
+            }
+            out->tallies[at].rows++;
+        }
+    qsort(out->tallies, count, sizeof *out->tallies, p2pi_tally_order);
+    for (size_t k = 0; k < count && out->tally_count < P2PI_LEVELS_MAX; k++)
+        if (out->tallies[k].rows > e->f)
+            out->tallies[out->tally_count++] = (p2pi_tally){ out->tallies[k].word, 1, 1 };
     return p2pi_profile_set_levels(out, e->arena);
+}
+
+/* Returns the unit of column i that more than f sites state, or NULL. */
+static const char *
+confirmed_unit(const profile_list *e, size_t i)
+{
+    for (size_t site = 0; site < e->count; site++) {
+        const char *unit = column_of(e, site, i)->unit;
+        size_t sites = 0;
+
+        for (size_t other = site; unit != NULL && other < e->count; other++)
+            sites += column_of(e, other, i)->unit != NULL && strcmp(column_of(e, other, i)->unit, unit) == 0;
+        if (sites > e->f)
+            return unit;
+    }
+    return NULL;
 }
 
 /* ---- all columns */
@@ -212,10 +235,12 @@ p2pi_profiles_confirm(p2pi_profile *out, const p2pi_site_profiles *sites, const 
     for (size_t i = 0; i < out->count; i++) {
         out->columns[i].name = usual->columns[i].name;
         P2P_TRY(confirm_levels(&e, i, &out->columns[i]));
-        if (out->columns[i].level_count == 0)
+        if (out->columns[i].level_count == 0) {
+            out->columns[i].unit = confirmed_unit(&e, i);
             P2P_TRY(confirm_numbers(&e, i, out));
+        }
     }
-    return P2P_OK;
+    return p2pi_profile_index_names(out, arena);
 }
 
 p2p_status
@@ -262,10 +287,9 @@ has_own_values(const p2pi_column_profile *c, const char *level, double usual)
 {
     if (c == NULL)
         return false;
-    for (size_t k = 0; k < c->level_count && level != NULL; k++)
-        if (strcmp(c->levels[k], level) == 0)
-            return true;
-    return level == NULL && (c->squares != 0 || c->mean != usual);
+    if (level != NULL)
+        return p2pi_word_index_find(&c->by_level, level) != P2PI_NO_WORD;
+    return c->squares != 0 || c->mean != usual;
 }
 
 static void

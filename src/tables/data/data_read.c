@@ -268,13 +268,6 @@ p2pi_site_read(p2p_data **out, p2pi_scan *scan, const p2pi_profile *pooled, cons
     return P2P_OK;
 }
 
-static bool
-has_level(const p2pi_column_profile *column, const char *level)
-{
-    return column->level_count > 0 && bsearch(&(p2pi_tally){ .word = level }, column->tallies, column->tally_count,
-                                              sizeof *column->tallies, p2pi_tally_order) != NULL;
-}
-
 /* Lists in whole->dropped the levels of this site that get no feature, because the robustly pooled statistics
  * (`confirmed`) lack them. */
 p2p_status
@@ -300,7 +293,7 @@ p2pi_site_note_confirmed(p2p_data *data, const p2pi_profile *own, const p2pi_pro
         *column = (p2p_column){ .name = p2pi_arena_text(whole->arena, c->name != NULL ? c->name : number),
                                 .levels = levels };
         for (size_t k = 0; k < c->level_count && levels != NULL; k++)
-            if (!has_level(kept, c->levels[k]))
+            if (p2pi_profile_find_level(kept, c, k) == P2PI_NO_WORD)
                 levels[column->level_count++] = p2pi_arena_text(whole->arena, c->levels[k]);
     }
     return p2pi_arena_status(whole->arena);

@@ -40,6 +40,18 @@ add_label(char *line, const p2pi_scan *s)
         p2pi_text_append(line, P2PI_NOTICE_MAX, " (%s)", k == 0 ? "first" : "last");
 }
 
+static bool
+has_decimal_comma(const p2pi_scan *s)
+{
+    for (size_t i = 0; s->table.grid.sheet != NULL && i < s->profile.count; i++) {
+        const p2pi_number_format *format = p2pi_grid_format(&s->table.grid, s->table.roles.used[i]);
+
+        if (format != NULL && format->decimal == ',' && s->profile.columns[i].count > 0)
+            return true;
+    }
+    return false;
+}
+
 static void
 write_summary(char *line, const p2pi_scan *s, size_t features)
 {
@@ -51,10 +63,10 @@ write_summary(char *line, const p2pi_scan *s, size_t features)
     if (columns > 0 && columns != features)
         p2pi_text_append(line, P2PI_NOTICE_MAX, " from %zu column%s", columns, p2pi_plural(columns));
     p2pi_text_append(line, P2PI_NOTICE_MAX, ", %zu row%s", s->rows, p2pi_plural(s->rows));
-    if (grid->delimiter != 0)
+    if (grid->sheet != NULL)
         p2pi_text_append(line, P2PI_NOTICE_MAX, ", %s", grid->names != NULL ? "header" : "no header");
     p2pi_text_append(line, P2PI_NOTICE_MAX, ", %s%s", p2pi_scan_is_table(s) ? grid->dialect : "LIBSVM",
-                     s->table.counts.comma > 0 ? ", decimal comma" : "");
+                     has_decimal_comma(s) ? ", decimal comma" : "");
 }
 
 /* ---- notices */
@@ -86,18 +98,32 @@ report_categories(p2pi_guesses *out, const p2pi_scan *s)
 }
 
 static void
-report_points(p2pi_guesses *out, const p2pi_table *table)
+report_skipped(p2pi_guesses *out, p2pi_skipped_lines lines, const char *what)
 {
-    size_t count = 0, first = 0;
+    if (lines.count == 1)
+        p2pi_guess(out, "line %zu is left out as %s; rows=all keeps it", lines.first, what);
+    else if (lines.count > 1)
+        p2pi_guess(out, "line %zu and %zu more are each left out as %s; rows=all keeps them", lines.first,
+                   lines.count - 1, what);
+}
 
-    for (size_t k = 0; k < table->grid.width; k++)
-        if (table->points[k] == P2PI_MAYBE_THOUSANDS && count++ == 0)
-            first = k;
+static void
+report_sheet(p2pi_guesses *out, const p2pi_scan *s)
+{
+    const p2pi_sheet *sheet = s->table.grid.sheet;
+    char list[P2PI_NOTICE_MAX] = "";
+    size_t count = 0;
+
+    report_skipped(out, sheet->skipped.totals, "a totals row");
+    report_skipped(out, sheet->skipped.notes, "a note");
+    report_skipped(out, sheet->skipped.headers, "a repeated header");
+    for (size_t i = 0; i < s->profile.count && !s->table.for_schema; i++)
+        if (s->profile.columns[i].unit != NULL && count++ < LISTED)
+            p2pi_text_append(list, sizeof list, "%s%.42s (%s)", count > 1 ? ", " : "",
+                             p2pi_column_title(&s->table.grid, s->table.roles.used[i]).s, s->profile.columns[i].unit);
     if (count > 0)
-        p2pi_guess(out,
-                   "the points in column %s%s are read as decimal marks, but may be thousands separators: remove "
-                   "them, or confirm them with decimal=point",
-                   p2pi_column_title(&table->grid, first).s, count > 1 ? " and others" : "");
+        p2pi_guess(out, "numbers are read without their unit in column%s %s%s; text=COLUMN reads them as categories",
+                   p2pi_plural(count), list, count > LISTED ? " and others" : "");
 }
 
 static void
@@ -116,11 +142,6 @@ report_cells(p2pi_guesses *out, const p2pi_table *table)
                    "%zu missing value%s: a number is replaced by its column mean, and a category gets no level (the "
                    "reference level, in an unpenalised fit); missing=drop leaves such rows out",
                    c->gaps, p2pi_plural(c->gaps));
-    if (c->comma > 0 && !c->sure_comma && table->grid.input->param.decimal == P2PI_GUESSED)
-        p2pi_guess(out, "the commas in numbers are read as decimal marks, but may be thousands separators; "
-                        "decimal=point rejects them");
-    if (table->latin)
-        p2pi_guess(out, "text that is not UTF-8 is read as Latin-1; encoding=NAME selects another encoding");
 }
 
 /* Warns if the features differ greatly in magnitude, ignoring those that are 0 in all rows. */
@@ -152,12 +173,13 @@ p2pi_scan_interpret(const p2pi_scan *scan, size_t features, p2pi_interpretation 
     for (size_t i = 1; p2pi_scan_is_table(scan) && i < scan->table.roles.count; i++)
         out->label_place += scan->table.roles.used[i] < scan->table.roles.used[0];
     write_summary(out->summary, scan, features);
-    snprintf(out->identifier, sizeof out->identifier, "%s", scan->identifier.s);
+    snprintf(out->identifier, sizeof out->identifier, "%s", scan->identifiers.of_rows.s);
     if (out->identifier[0] != '\0')
         p2pi_guess(&out->guesses, "column %s seems to identify the rows; skip=COLUMN leaves it out", out->identifier);
     report_categories(&out->guesses, scan);
     report_cells(&out->guesses, &scan->table);
-    report_points(&out->guesses, &scan->table);
+    if (scan->table.grid.sheet != NULL)
+        report_sheet(&out->guesses, scan);
 }
 
 void

@@ -36,22 +36,50 @@ report_unknown(const conversion *self, p2pi_scan *scan)
                    self->source > 0 ? "all features of the column are 0 in these rows" : "these rows have no label");
 }
 
+/* A file that has both mW and MW may mean different things by them, even if the schema knows only one. */
+static double
+place_in(const p2p_column *column, const p2pi_word_index *known, const p2pi_levels *levels, const char *word)
+{
+    const size_t place = p2pi_word_index_find(known, word);
+
+    if (place == P2PI_NO_WORD)
+        return NAN;
+    const char *level = column->levels[place];
+
+    return p2pi_levels_find(levels, level) == P2PI_NO_WORD || p2pi_words_are_one(level, word) ? (double)place : NAN;
+}
+
+static p2p_status
+check_unit(const p2pi_scan *scan, size_t source, const char *wanted)
+{
+    const p2pi_column_profile *c = &scan->profile.columns[source];
+    const char *own = c->unit != NULL ? c->unit : "";
+
+    if (c->count == 0 || p2pi_units_agree(own, wanted != NULL ? wanted : ""))
+        return P2P_OK;
+    return p2p_fail(P2P_EINVAL, "%s: %s has numbers with %s%s: expected them with %s%.24s, as in the model's data",
+                    scan->origin.input.path, p2pi_profile_mention(&scan->profile, source).s,
+                    c->unit != NULL ? "the unit " : "no unit", own, wanted != NULL ? "the unit " : "no unit",
+                    wanted != NULL ? wanted : "");
+}
+
 /* Maps each level found in the file to its position in the schema's column, or to NAN if the schema lacks it. */
 static p2p_status
 prepare_conversion(conversion *self, p2pi_scan *scan, const p2p_column *column, size_t source)
 {
     const p2pi_levels *levels = p2pi_scan_levels(scan, source);
+    p2pi_word_index known;
 
     *self = (conversion){
         .column = *column, .source = source, .keeps_zero = p2pi_scan_keeps_zero(scan, source), .known = levels->count
     };
     if ((self->places = p2pi_arena_array(scan->arena, levels->count, sizeof *self->places)) == NULL)
         return P2P_ENOMEM;
-    for (size_t i = 0; i < levels->count; i++)
-        self->places[i] = NAN;
-    for (size_t i = 0, number; i < column->level_count; i++)
-        if ((number = p2pi_levels_find(levels, column->levels[i])) != SIZE_MAX)
-            self->places[number] = (double)i;
+    P2P_TRY(p2pi_word_index_reserve(&known, levels->count > 0 ? column->level_count : 0, scan->arena));
+    for (size_t i = 0; levels->count > 0 && i < column->level_count; i++)
+        P2P_TRY(p2pi_word_index_add(&known, column->levels[i]));
+    for (size_t number = 0; number < levels->count; number++)
+        self->places[number] = place_in(column, &known, levels, p2pi_levels_at(levels, number)->word);
     report_unknown(self, scan);
     return P2P_OK;
 }
@@ -67,6 +95,8 @@ prepare_columns(p2pi_features *self, p2pi_scan *scan, const p2p_schema *schema)
         const p2p_column *c = schema->column_count > 0 ? &schema->columns[i] : &plain;
         const size_t source = scan->table.for_schema ? i + 1 : p2pi_profile_find(&scan->profile, c->name, i + 1);
 
+        if (scan->table.for_schema)
+            P2P_TRY(check_unit(scan, source, schema->units != NULL && c != &plain ? schema->units[i] : NULL));
         if (prepare_conversion(&self->columns[i], scan, c, source) != P2P_OK)
             return P2P_ENOMEM;
         self->columns[i].first = first;

@@ -31,7 +31,7 @@ libinternal_la_SOURCES += \
 	%D%/split.c \
 	%D%/formats/byte_stream.h \
 	%D%/formats/csv.c \
-	%D%/formats/csv_fields.c %D%/formats/csv_fields.h \
+	%D%/formats/expansion.h \
 	%D%/formats/csv_header.c %D%/formats/csv_header.h \
 	%D%/formats/data_format.h \
 	%D%/formats/foreign_formats.c %D%/formats/foreign_formats.h \
@@ -42,6 +42,7 @@ libinternal_la_SOURCES += \
 	%D%/table/auxiliary_columns.c %D%/table/auxiliary_columns.h \
 	%D%/table/cells.c %D%/table/cells.h \
 	%D%/table/column_gaps.c %D%/table/column_gaps.h \
+	%D%/table/column_names.c %D%/table/column_names.h \
 	%D%/table/column_roles.c %D%/table/column_roles.h \
 	%D%/table/column_survey.c %D%/table/column_survey.h \
 	%D%/table/column_verdict.c %D%/table/column_verdict.h \

@@ -4,9 +4,9 @@
  */
 #include "tables/data/origin.h"
 
+#include "core/base/decimal.h"
 #include "core/base/file.h"
 #include "core/base/os/os_file.h"
-#include "core/base/text.h"
 #include "tables/data/formats/byte_stream.h"
 #include "tables/data/formats/foreign_formats.h"
 #include "tables/data/formats/lines.h"
@@ -90,31 +90,58 @@ read_forced(p2pi_origin *o, p2pi_span rest)
     return set_path(o, rest.at);
 }
 
+/* Finds the first line with data, and whether it is "LABEL INDEX:VALUE ..." as in LIBSVM text. */
+static p2p_status
+look_for_libsvm(void *user, char *line)
+{
+    const char *label = line + strspn(line, " \t"), *end;
+
+    if (*label == '\0' || *label == '#')
+        return P2P_OK;
+    p2pi_decimal(label, &end);
+    const char *index = end + strspn(end, " \t"), *colon = index + strspn(index, "0123456789qid");
+
+    *(bool *)user = end > label && index > end && colon > index && *colon == ':';
+    return P2PI_ENOUGH;
+}
+
+/* A pipe can be read only once, so its format must be named. */
+static p2p_status
+guess_by_content(p2pi_origin *o)
+{
+    bool is_libsvm = false;
+    struct stat about;
+
+    if (stat(o->input.path, &about) != 0)
+        return p2p_fail(P2P_EIO, "%s: cannot be read: no such file", o->input.path);
+    if (!S_ISREG(about.st_mode))
+        return p2p_fail(
+            P2P_EINVAL,
+            "data %s: the format cannot be inferred from the name: expected libsvm:PATH, csv:PATH, npy:PATH "
+            "or npz:PATH",
+            o->input.path);
+    P2P_TRY(p2pi_foreign_format_refuse(o->input.path));
+    memcpy(o->input.file, o->input.path, sizeof o->input.file);
+    p2pi_lines_read(&o->input, p2pi_format_libsvm.suffixes, look_for_libsvm, &is_libsvm);
+    o->format = is_libsvm ? &p2pi_format_libsvm : &p2pi_format_csv;
+    return P2P_OK;
+}
+
 /* Infers the format from the file's suffix or, for a data set split into files such as PATH.1of3.csv, from theirs. */
 static p2p_status
 guess_format(p2pi_origin *o, const char *path)
 {
-    char all[256] = "";
-
     P2P_TRY(set_path(o, path));
     for (size_t i = 0; i < FORMATS && o->format == NULL; i++)
-        for (size_t k = 0; formats[i]->suffixes[k] != NULL && o->format == NULL; k++) {
+        for (size_t k = 0; formats[i]->suffixes[k] != NULL; k++)
             if (p2pi_file_stem(path, formats[i]->suffixes[k]))
                 o->format = formats[i];
-            p2pi_text_append(all, sizeof all, "%s%s", all[0] ? ", " : "", formats[i]->suffixes[k]);
-        }
-    for (size_t i = 0; i < FORMATS && o->format == NULL; i++)
+    for (size_t i = 0; i < FORMATS && o->format == NULL && access(path, F_OK) != 0; i++)
         if (p2pi_lines_has_parts(path, formats[i]->suffixes))
             o->format = formats[i];
-    if (o->format != NULL)
-        return p2pi_spec_parse("data format", &o->format->entry, p2pi_span_of(""), &o->input.param);
-    if (access(o->input.path, F_OK) != 0)
-        return p2p_fail(P2P_EIO, "%s: cannot be read: no such file", path);
-    P2P_TRY(p2pi_foreign_format_refuse(path));
-    return p2p_fail(P2P_EINVAL,
-                    "data %s: the format cannot be inferred from the name: expected one that ends with %s; or write "
-                    "libsvm:PATH, csv:PATH, npy:PATH or npz:PATH",
-                    path, all);
+    if (o->format == NULL)
+        P2P_TRY(guess_by_content(o));
+    return p2pi_spec_parse("data format", &o->format->entry, p2pi_span_of(""), &o->input.param);
 }
 
 static bool

@@ -2,10 +2,14 @@
 #ifndef P2PI_PASSES_H
 #define P2PI_PASSES_H
 
+#include <p2popt/status.h>
+
 /** The path is borrowed until p2pi_pass_end. */
 void p2pi_pass_begin(const char *path, int number);
-/** A call outside a pass, or with a fraction outside (0, 1), has no effect. */
-void p2pi_pass_advance(double fraction);
+/** Report progress, unless no pass is open or the fraction is outside (0, 1). Then as p2pi_pass_check. */
+p2p_status p2pi_pass_advance(double fraction);
+/** Fails with P2P_ECANCELED if the application wants the reading to stop. */
+p2p_status p2pi_pass_check(void);
 void p2pi_pass_end(void);
 
 #endif

@@ -28,8 +28,31 @@ p2pi_profile_set_levels(p2pi_column_profile *c, p2pi_arena *arena)
 {
     if ((c->levels = p2pi_arena_array(arena, c->tally_count, sizeof *c->levels)) == NULL)
         return P2P_ENOMEM;
-    for (c->level_count = 0; c->level_count < c->tally_count; c->level_count++)
+    P2P_TRY(p2pi_word_index_reserve(&c->by_level, c->tally_count, arena));
+    for (c->level_count = 0; c->level_count < c->tally_count; c->level_count++) {
         c->levels[c->level_count] = c->tallies[c->level_count].word;
+        P2P_TRY(p2pi_word_index_add(&c->by_level, c->levels[c->level_count]));
+    }
+    return P2P_OK;
+}
+
+size_t
+p2pi_profile_find_level(const p2pi_column_profile *c, const p2pi_column_profile *other, size_t k)
+{
+    const size_t found = p2pi_word_index_find(&c->by_level, other->levels[k]);
+
+    return found != P2PI_NO_WORD && p2pi_word_index_find(&other->by_level, c->levels[found]) == k ? found
+                                                                                                  : P2PI_NO_WORD;
+}
+
+p2p_status
+p2pi_profile_index_names(p2pi_profile *self, p2pi_arena *arena)
+{
+    if (self->count < 2 || self->columns[1].name == NULL)
+        return P2P_OK;
+    P2P_TRY(p2pi_word_index_reserve(&self->by_name, self->count - 1, arena));
+    for (size_t i = 1; i < self->count; i++)
+        P2P_TRY(p2pi_word_index_add(&self->by_name, self->columns[i].name));
     return P2P_OK;
 }
 
@@ -40,10 +63,9 @@ p2pi_profile_find(const p2pi_profile *self, const char *name, size_t place)
 {
     if (place < self->count && (name == NULL || strcmp(self->columns[place].name, name) == 0))
         return place;
-    for (size_t i = 1; name != NULL && i < self->count; i++)
-        if (strcmp(self->columns[i].name, name) == 0)
-            return i;
-    return 0;
+    const size_t found = name != NULL ? p2pi_word_index_find(&self->by_name, name) : P2PI_NO_WORD;
+
+    return found != P2PI_NO_WORD ? found + 1 : 0;
 }
 
 void
@@ -129,18 +151,22 @@ p2p_status
 p2pi_profile_schema(const p2pi_profile *self, p2pi_arena *arena, p2p_schema *out)
 {
     p2p_column *columns = p2pi_arena_array(arena, self->count - 1, sizeof *columns);
+    const char **units = p2pi_arena_array(arena, self->count - 1, sizeof *units);
 
-    if (columns == NULL)
+    if (columns == NULL || units == NULL)
         return P2P_ENOMEM;
     *out = (p2p_schema){ .size = sizeof *out,
                          .features = p2pi_profile_features(self),
                          .column_count = self->count - 1,
                          .columns = columns,
                          .scale = self->scale,
-                         .missing = self->missing };
+                         .missing = self->missing,
+                         .units = units };
     P2P_TRY(describe_column(self, 0, &out->label));
-    for (size_t i = 0; i < out->column_count; i++)
+    for (size_t i = 0; i < out->column_count; i++) {
+        units[i] = self->columns[i + 1].unit;
         P2P_TRY(describe_column(self, i + 1, &columns[i]));
+    }
     return describe_classes(self, arena, out);
 }
 

@@ -5,7 +5,7 @@
 #ifndef P2PI_PROFILE_H
 #define P2PI_PROFILE_H
 
-#include "core/base/arena.h"
+#include "core/base/word_index.h"
 #include "tables/data/classes.h"
 #include "tables/data/column_sizes.h"
 
@@ -28,8 +28,10 @@ int p2pi_tally_order(const void *a, const void *b);
 /** A column without any value has no type. */
 typedef struct {
     const char *name; /* NULL if the file has no header */
+    const char *unit; /* of its numbers, such as "%" or "kg"; NULL: none */
     size_t level_count;
-    const char **levels;  /* ascending by strcmp */
+    const char **levels; /* ascending by strcmp */
+    p2pi_word_index by_level;
     uint64_t count;       /* numbers; 0 in a column of text */
     double mean, squares; /* squares: sum of (number - mean)^2 */
     double within;        /* squares around the mean of each site */
@@ -45,6 +47,7 @@ typedef struct {
     size_t width;                 /* number of features for non-tabular data, otherwise 0 */
     size_t count;                 /* number of columns including the label; 1 for non-tabular data */
     p2pi_column_profile *columns; /* the label first */
+    p2pi_word_index by_name;      /* of the features, so column i has the number i - 1 */
     p2pi_column_sizes sizes;      /* feature magnitudes of non-tabular data */
     p2pi_class_list classes;      /* of labels that are numbers */
     p2p_scale scale;
@@ -73,7 +76,15 @@ void p2pi_profile_set_within_site_spread(p2pi_column_profile *c);
 /** Make the words of the tallies the levels of a column of text. P2P_ENOMEM. */
 p2p_status p2pi_profile_set_levels(p2pi_column_profile *c, p2pi_arena *arena);
 
-/** Index of the feature column with this name, or 0. `place` is tried first. It is the result for a name NULL. */
+/**
+ * Returns the level of `c` that corresponds to level k of another column, or P2PI_NO_WORD. Their spellings may differ
+ * (words.h), unless one of the columns has both.
+ */
+size_t p2pi_profile_find_level(const p2pi_column_profile *c, const p2pi_column_profile *other, size_t k);
+
+/** Set `by_name` once all columns have their names. P2P_ENOMEM. */
+p2p_status p2pi_profile_index_names(p2pi_profile *self, p2pi_arena *arena);
+/** Index of the feature column that matches this name, or 0. `place` is tried first. It is the result for a name NULL. */
 size_t p2pi_profile_find(const p2pi_profile *self, const char *name, size_t place);
 
 /** Remove the classes and the codes of labels that are numbers. */

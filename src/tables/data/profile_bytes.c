@@ -9,6 +9,7 @@
 #include <sys/param.h>
 
 enum { COLUMN_BYTES = 43 /* minimum */ };
+enum { NUMBERS, TEXT, WITH_UNIT }; /* kinds of column */
 enum { MEAN_BYTES = 20 };
 /* Further means are not sent, so that a profile with P2PI_SIZES_MAX sizes fits into one message. */
 enum { MEANS_MAX = 1 << 16 };
@@ -19,7 +20,9 @@ write_column(p2pi_writer *w, const p2pi_column_profile *c, p2p_scale scale)
 {
     if (c->name != NULL)
         p2pi_write_bytes(w, c->name, strlen(c->name) + 1);
-    p2pi_write_uint(w, c->level_count > 0, 1);
+    p2pi_write_uint(w, c->unit != NULL ? WITH_UNIT : c->level_count > 0, 1);
+    if (c->unit != NULL)
+        p2pi_write_bytes(w, c->unit, strlen(c->unit) + 1);
     p2pi_write_uint(w, c->tally_count, 2);
     for (const p2pi_tally *t = c->tallies; t != NULL && t < c->tallies + c->tally_count; t++) {
         p2pi_write_bytes(w, t->word, strlen(t->word) + 1);
@@ -99,17 +102,17 @@ read_word(p2pi_reader *r)
 {
     const char *text = (const char *)p2pi_read_bytes(r, strnlen((const char *)r->at, p2pi_reader_left(r)) + 1);
     char word[P2PI_WORD];
-    bool latin;
 
-    r->failed |= text == NULL || !p2pi_cell_word(word, text, &latin) || strcmp(word, text) != 0;
+    r->failed |= text == NULL || !p2pi_word_copy(word, text) || strcmp(word, text) != 0;
     return r->failed ? "" : text;
 }
 
 static void
 read_tallies(p2pi_reader *r, p2pi_column_profile *c, uint64_t rows, p2pi_arena *arena)
 {
-    const bool is_text = read_count(r, 1, 1) != 0;
+    const uint64_t kind = read_count(r, 1, WITH_UNIT);
 
+    c->unit = kind == WITH_UNIT ? read_word(r) : NULL;
     c->tally_count = (size_t)read_count(r, 2, P2PI_LEVELS_MAX);
     r->failed |= (c->tallies = p2pi_arena_array(arena, c->tally_count, sizeof *c->tallies)) == NULL;
     for (size_t i = 0; i < c->tally_count && !r->failed; i++) {
@@ -120,7 +123,7 @@ read_tallies(p2pi_reader *r, p2pi_column_profile *c, uint64_t rows, p2pi_arena *
         t->among = read_count(r, 4, rows);
         r->failed |= t->rows == 0 || t->rows > t->among || (i > 0 && p2pi_tally_order(t - 1, t) >= 0);
     }
-    if (is_text && !r->failed)
+    if (kind == TEXT && !r->failed)
         r->failed |= p2pi_profile_set_levels(c, arena) != P2P_OK;
 }
 
@@ -201,6 +204,7 @@ p2pi_profile_read(p2pi_profile *out, const uint8_t *bytes, size_t len, p2pi_aren
         read_tallies(&r, &out->columns[i], out->rows, arena);
         read_numbers(&r, &out->columns[i], out->rows, i > 0 ? out->scale : P2P_SCALE_NONE);
     }
+    r.failed = r.failed || p2pi_profile_index_names(out, arena) != P2P_OK;
     out->options = (uint32_t)p2pi_read_uint(&r, 4);
     if (out->width > 0)
         read_sizes(&r, out, arena);

@@ -4,7 +4,8 @@
  *     rows (8), width (4), scale (1), missing (1), whether the columns have names (1)
  *     number of classes (2), the classes (8 each)
  *     number of columns (4), and for each column:
- *         its name, whether it has text (1), number of tallies (2), and for each tally: word, rows (4), among (4)
+ *         its name, its kind (1): 0 for numbers, 1 for text, or 2 for numbers with a unit, which follows
+ *         number of tallies (2), and for each tally: word, rows (4), among (4)
  *         count (8), mean (8), squares (8), within (8), spreads (8)
  *         for a feature with scale=range: low (8), high (8)
  *     digest of the options (4)

@@ -5,6 +5,7 @@
  */
 #include "tables/data/profile_sum.h"
 
+#include "core/base/delimited/spelled_number.h"
 #include "tables/data/table/levels.h"
 
 #include <math.h>
@@ -53,12 +54,18 @@ compare_forms(const p2pi_profile *a, const char *us, const p2pi_profile *b, cons
                         "%s and %s differ in the data option weight, offset, exposure, trials or reference: "
                         "expected the same value at all sites",
                         them, us);
-    if (label != NULL && strcmp(label, b->columns[0].name) != 0)
+    if (label != NULL && !p2pi_words_match(label, b->columns[0].name))
         return p2p_fail(P2P_EREFUSED,
                         "%s has its labels in column \"%.64s\", %s in column \"%.64s\": expected the same column; "
                         "csv:label=NAME:FILE selects it",
                         them, b->columns[0].name, us, label);
     return P2P_OK;
+}
+
+static const char *
+unit_of(const p2pi_column_profile *c)
+{
+    return c->unit != NULL ? c->unit : "";
 }
 
 /* Returns an error if b lacks something that a has. */
@@ -72,7 +79,7 @@ find_columns(const p2pi_profile *a, const char *us, const p2pi_profile *b, const
     for (size_t i = 0; i < a->count; i++) {
         const p2pi_column_profile *c = partner(a, i, b);
 
-        if (c == NULL)
+        if (c == NULL || partner(b, (size_t)(c - b->columns), a) != &a->columns[i])
             return p2p_fail(P2P_EREFUSED, "%s has no %s, which %s has: expected the same columns at all sites", them,
                             p2pi_profile_mention(a, i).s, us);
         if (a->columns[i].level_count > 0 && c->count > 0)
@@ -80,6 +87,10 @@ find_columns(const p2pi_profile *a, const char *us, const p2pi_profile *b, const
                             "%s has text such as \"%.40s\" in %s, %s has numbers: expected the same type; "
                             "text=COLUMN reads numbers as categories",
                             us, a->columns[i].levels[0], p2pi_profile_mention(a, i).s, them);
+        if (a->columns[i].unit != NULL && c->count > 0 && !p2pi_units_agree(a->columns[i].unit, unit_of(c)))
+            return p2p_fail(P2P_EREFUSED,
+                            "%s has numbers with \"%.24s\" in %s, %s with \"%.24s\": expected the same unit", us,
+                            a->columns[i].unit, p2pi_profile_mention(a, i).s, them, unit_of(c));
     }
     return P2P_OK;
 }
@@ -109,32 +120,50 @@ add_numbers(p2pi_column_profile *a, const p2pi_column_profile *b)
     a->spreads += b->spreads;
     a->mean += share * apart;
     a->count += b->count;
+    a->unit = a->unit != NULL ? a->unit : b->unit;
 }
 
-/* Merges two sorted lists of tallies. Those of a numeric column are used only to compare sites, so they are truncated
- * at P2PI_LEVELS_MAX. */
+/* Returns the tally of a that corresponds to tally k of b, or P2PI_NO_WORD. */
+static size_t
+find_tally(const p2pi_column_profile *a, const p2pi_column_profile *b, size_t k)
+{
+    const p2pi_tally *found = NULL;
+
+    if (k < b->level_count)
+        return p2pi_profile_find_level(a, b, k);
+    if (a->tally_count > 0)
+        found = bsearch(&b->tallies[k], a->tallies, a->tally_count, sizeof *a->tallies, p2pi_tally_order);
+    return found != NULL ? (size_t)(found - a->tallies) : P2PI_NO_WORD;
+}
+
+/*
+ * Merges two sorted lists of tallies. Of two spellings, the later one in byte order stays, so that the order of the
+ * sites does not matter. The tallies of a numeric column are used only to compare sites, so they are truncated at
+ * P2PI_LEVELS_MAX.
+ */
 static p2p_status
 add_tallies(p2pi_column_profile *a, const p2pi_column_profile *b, p2pi_arena *arena)
 {
     const bool is_text = a->level_count + b->level_count > 0;
     p2pi_tally *both = p2pi_arena_array(arena, a->tally_count + b->tally_count, sizeof *both);
-    size_t count = 0;
+    size_t count = a->tally_count;
 
     if (both == NULL)
         return P2P_ENOMEM;
-    for (size_t i = 0, j = 0; i < a->tally_count || j < b->tally_count; count++) {
-        int order = i == a->tally_count ? 1 : -1;
+    for (size_t i = 0; i < count; i++)
+        both[i] = a->tallies[i];
+    for (size_t k = 0; k < b->tally_count; k++) {
+        const size_t i = find_tally(a, b, k);
 
-        if (i < a->tally_count && j < b->tally_count)
-            order = p2pi_tally_order(&a->tallies[i], &b->tallies[j]);
-        both[count] = order <= 0 ? a->tallies[i] : b->tallies[j];
-        if (order == 0) {
-            both[count].rows += b->tallies[j].rows;
-            both[count].among += b->tallies[j].among;
+        if (i == P2PI_NO_WORD) {
+            both[count++] = b->tallies[k];
+            continue;
         }
-        i += order <= 0;
-        j += order >= 0;
+        both[i].word = p2pi_tally_order(&both[i], &b->tallies[k]) < 0 ? b->tallies[k].word : both[i].word;
+        both[i].rows += b->tallies[k].rows;
+        both[i].among += b->tallies[k].among;
     }
+    qsort(both, count, sizeof *both, p2pi_tally_order);
     a->tallies = both;
     a->tally_count = is_text || count < P2PI_LEVELS_MAX ? count : P2PI_LEVELS_MAX;
     return is_text ? p2pi_profile_set_levels(a, arena) : P2P_OK;
@@ -177,18 +206,11 @@ p2pi_profile_sum(p2pi_profile *self, const char *us, const p2pi_profile *other, 
 
 /* ---- a sum and one site */
 
-static int
-by_text(const void *a, const void *b)
-{
-    return strcmp(*(const char *const *)a, *(const char *const *)b);
-}
-
 const char *
 p2pi_profile_new_level(const p2pi_column_profile *sum, const p2pi_column_profile *site)
 {
     for (size_t i = 0; i < site->level_count; i++)
-        if (sum->level_count == 0 ||
-            bsearch(&site->levels[i], sum->levels, sum->level_count, sizeof *sum->levels, by_text) == NULL)
+        if (p2pi_profile_find_level(sum, site, i) == P2PI_NO_WORD)
             return site->levels[i];
     return NULL;
 }

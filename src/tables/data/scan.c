@@ -166,6 +166,8 @@ complete_column(p2pi_scan *self, size_t i)
 
     if (table->grid.names != NULL && table->roles.used[i] != P2PI_NO_COLUMN)
         c->name = table->grid.names[table->roles.used[i]];
+    if (c->count > 0 && p2pi_scan_is_table(self) && p2pi_table_unit(table, table->roles.used[i])[0] != '\0')
+        c->unit = p2pi_table_unit(table, table->roles.used[i]);
     p2pi_profile_set_within_site_spread(c);
     return levels->count > 0 ? tally_levels(self, levels, c) : p2pi_codes_tally(&self->codes[i], c, self->arena);
 }
@@ -218,6 +220,7 @@ finish_profile(p2pi_scan *self)
     for (size_t i = 0; i < p->count; i++)
         if (complete_column(self, i) != P2P_OK)
             return P2P_ENOMEM;
+    P2P_TRY(p2pi_profile_index_names(p, self->arena));
     if (self->origin.input.param.trials.s[0] != '\0') /* success counts are not classes */
         p2pi_profile_forget_classes(p);
     else if (p->columns[0].level_count == 0)
@@ -262,7 +265,7 @@ open_file(p2pi_scan *self, const char *site, const p2p_schema *schema)
         P2P_TRY(p2pi_table_open(&self->table, o->format, &o->input, site, schema, &self->guesses));
     }
     if (p2pi_origin_is_user_table(o))
-        P2P_TRY(p2pi_table_find_identifier(&self->table, &self->identifier));
+        P2P_TRY(p2pi_table_find_identifiers(&self->table, &self->identifiers));
     P2P_TRY(p2pi_arena_new(&self->arena));
     p->scale = param->scale > P2P_SCALE_RANGE ? P2P_SCALE_RANGE : (p2p_scale)param->scale; /* minmax is range */
     p->missing = (p2p_missing)param->missing;
@@ -271,6 +274,21 @@ open_file(p2pi_scan *self, const char *site, const p2p_schema *schema)
     p->columns = p2pi_arena_array(self->arena, p->count, sizeof *p->columns);
     self->codes = p2pi_arena_array(self->arena, p->count, sizeof *self->codes);
     return p2pi_arena_status(self->arena);
+}
+
+static bool
+lists_class(const char *columns, const char *word)
+{
+    static const char start[] = "\nclass ";
+    char listed[P2PI_WORD];
+
+    while ((columns = strstr(columns, start)) != NULL) {
+        columns += strlen(start);
+        p2pi_print(listed, sizeof listed, "%.*s", (int)strcspn(columns, "\n"), columns);
+        if (p2pi_words_match(listed, word))
+            return true;
+    }
+    return false;
 }
 
 /* Rejects a label that is not among the classes listed in the configuration. A single misspelt label would add a
@@ -286,10 +304,8 @@ check_classes(p2pi_scan *self)
         return P2P_OK;
     for (size_t k = 0; k < count || k == 0; k++) {
         const p2p_text word = k < count ? p2pi_scan_class(self, k) : (p2p_text){ "many numbers" };
-        char line[sizeof word.s + 16];
 
-        p2pi_print(line, sizeof line, "\nclass %s\n", word.s);
-        if (strstr(columns, line) != NULL)
+        if (lists_class(columns, word.s))
             continue;
         p2pi_guess_blame(&self->guesses, p2pi_span_of(label->name));
         return p2p_fail(P2P_EPARSE,

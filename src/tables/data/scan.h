@@ -11,7 +11,7 @@ typedef struct p2pi_scan {
     p2pi_origin origin;
     p2pi_table table; /* zeroed for a non-tabular format */
     p2pi_guesses guesses;
-    p2pi_title identifier; /* of p2pi_table_find_identifier */
+    p2pi_identifiers identifiers;
     p2pi_arena *arena;
     p2pi_profile profile;
     p2pi_codes *codes; /* of the columns of the profile */

@@ -55,11 +55,15 @@ p2pi_schema_keep(p2p_schema *self, p2pi_arena *arena)
 {
     p2p_column *columns = p2pi_arena_array(arena, self->column_count, sizeof *columns);
     double *classes = p2pi_arena_array(arena, self->class_count, sizeof *classes);
+    const char **units = p2pi_arena_array(arena, self->column_count, sizeof *units);
 
-    if (columns == NULL || classes == NULL)
+    if (columns == NULL || classes == NULL || units == NULL)
         return P2P_ENOMEM;
-    for (size_t i = 0; i < self->column_count; i++)
+    for (size_t i = 0; i < self->column_count; i++) {
         columns[i] = copy_column(self->columns[i], arena);
+        units[i] = self->units != NULL && self->units[i] != NULL ? p2pi_arena_text(arena, self->units[i]) : NULL;
+    }
+    self->units = units;
     self->columns = columns;
     self->label = copy_column(self->label, arena);
     self->classes =

@@ -108,6 +108,7 @@ pass_schema(shard_file *self, const p2p_schema *schema)
     PASS(self, schema->classes, schema->class_count);
     PASS(self, schema->site_rows, schema->site_count);
     pass_texts(self, &schema->site_names, schema->site_count);
+    pass_texts(self, &schema->units, schema->column_count);
 }
 
 static void

@@ -48,6 +48,11 @@ tally_of(const p2pi_column_profile *c, const char *word)
 {
     if (c->tally_count == 0)
         return NULL;
+    if (c->level_count > 0) {
+        const size_t k = p2pi_word_index_find(&c->by_level, word);
+
+        return k != P2PI_NO_WORD ? &c->tallies[k] : NULL;
+    }
     return bsearch(&(p2pi_tally){ .word = word }, c->tallies, c->tally_count, sizeof *c->tallies, p2pi_tally_order);
 }
 
@@ -130,7 +135,7 @@ has_twin(const comparison *c)
         const p2pi_tally *own = tally_of(c->all, c->own->levels[i]);
 
         for (const p2pi_tally *t = c->all->tallies; t < c->all->tallies + c->all->tally_count; t++)
-            if (t != own && t->rows >= own->rows && are_twins(own->word, t->word))
+            if (own != NULL && t != own && t->rows >= own->rows && are_twins(own->word, t->word))
                 return true;
     }
     return false;
@@ -184,9 +189,12 @@ has_replacement(const comparison *c)
 static bool
 shares_no_level(const comparison *c)
 {
-    for (size_t i = 0; i < c->own->level_count; i++)
-        if (tally_of(c->all, c->own->levels[i])->rows > c->own->tallies[i].rows)
+    for (size_t i = 0; i < c->own->level_count; i++) {
+        const p2pi_tally *all = tally_of(c->all, c->own->levels[i]);
+
+        if (all != NULL && all->rows > c->own->tallies[i].rows)
             return false;
+    }
     return c->own->level_count > 1 && c->other_values >= c->own_values;
 }
 

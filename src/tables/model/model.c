@@ -105,6 +105,7 @@ name_columns(p2p_schema *schema, const p2p_column *columns)
         if (columns[c].name == NULL || columns[c].level_count > 0 || !isfinite(columns[c].mean))
             return p2p_fail(P2P_EINVAL, "training: column %zu: expected a name, a finite mean and no levels", c);
     schema->columns = columns;
+    schema->units = NULL;
     schema->column_count = schema->features;
     return P2P_OK;
 }

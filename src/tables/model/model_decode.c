@@ -55,16 +55,18 @@ take_columns(p2p_model *self)
 {
     const json_t *list = json_object_get(self->document, "columns");
     p2p_column *columns = p2pi_arena_array(self->arena, json_array_size(list), sizeof *columns);
+    const char **units = p2pi_arena_array(self->arena, json_array_size(list), sizeof *units);
 
     if (!json_is_array(list))
         return refuse("columns", "a list");
-    if ((self->schema.columns = columns) == NULL)
+    if ((self->schema.columns = columns) == NULL || (self->schema.units = units) == NULL)
         return P2P_ENOMEM;
     self->schema.column_count = json_array_size(list);
     for (size_t c = 0; c < self->schema.column_count; c++) {
         const json_t *column = json_array_get(list, c), *mean = json_object_get(column, "mean");
 
         columns[c] = (p2p_column){ .name = text_of(column, "name"), .scale = 1 };
+        units[c] = text_of(column, "unit");
         columns[c].mean = json_is_null(mean) ? NAN : json_number_value(mean);
         P2P_TRY(take_texts(self, column, "levels", &columns[c].levels, &columns[c].level_count));
         if (columns[c].level_count == 0 && !json_is_number(mean) && !json_is_null(mean))

@@ -42,8 +42,13 @@ schema_json(const p2p_schema *schema)
 {
     json_t *columns = json_array();
 
-    for (size_t c = 0; c < schema->column_count; c++)
-        json_array_append_new(columns, column_json(&schema->columns[c]));
+    for (size_t c = 0; c < schema->column_count; c++) {
+        json_t *column = column_json(&schema->columns[c]);
+
+        if (schema->units != NULL && schema->units[c] != NULL)
+            json_object_set_new(column, "unit", json_text(schema->units[c]));
+        json_array_append_new(columns, column);
+    }
     return json_pack("{s:s, s:s, s:I, s:o}", "scale", scales[schema->scale], "missing", missing[schema->missing],
                      "feature_count", (json_int_t)schema->features, "columns", columns);
 }

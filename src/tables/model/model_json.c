@@ -6,6 +6,7 @@
 
 #include <locale.h>
 #include <stdlib.h>
+#include <string.h>
 
 /* Returns the previous locale of the thread, or 0 without memory. */
 static locale_t
@@ -28,11 +29,13 @@ static p2p_status
 load(json_t **out, const uint8_t *bytes, size_t len, const char *path)
 {
     const locale_t before = enter_c_locale();
+    const size_t mark =
+        len >= 3 && memcmp(bytes, "\xEF\xBB\xBF", 3) == 0 ? 3 : 0; /* RFC 8259 lets a parser skip it */
     json_error_t error;
 
     if (before == (locale_t)0)
         return p2p_fail(P2P_ENOMEM, "%s: no memory", path);
-    *out = json_loadb((const char *)bytes, len, JSON_REJECT_DUPLICATES, &error);
+    *out = json_loadb((const char *)bytes + mark, len - mark, JSON_REJECT_DUPLICATES, &error);
     leave_c_locale(before);
     if (*out == NULL)
         return p2p_fail(P2P_EPARSE, "%s:%d: %s; expected a model.json written by p2popt", path, error.line,

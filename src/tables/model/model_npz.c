@@ -84,7 +84,7 @@ load_next_array(p2pi_predictor *self, const p2pi_stored_array *a, const char *pa
     array_name(self, self->count, name);
     while (a != NULL && strcmp(a->name, name) != 0)
         a = a->next;
-    if (a == NULL || a->layout.field_count > 1 || p2pi_npy_is_text(a->layout.fields))
+    if (a == NULL || a->layout.entry > a->layout.fields->size || p2pi_npy_is_text(a->layout.fields))
         return p2p_fail(P2P_EPARSE, "%s: expected an array of numbers with the name %s", path, name);
     if (p2pi_predictor_add(self, a->shape.rows, a->shape.axes == 2 ? a->shape.cols : 0, NULL) != P2P_OK)
         return P2P_ENOMEM;

@@ -7,6 +7,7 @@
 #include "tables/data/partition.h"
 #include "tables/data/table/cells.h"
 #include "tables/data/table/column_gaps.h"
+#include "tables/data/table/column_names.h"
 #include "tables/data/table/column_verdict.h"
 #include "tables/data/table/markers.h"
 #include "tables/problems/built_in.h"
@@ -137,7 +138,7 @@ survey_with_header(chooser *self)
     const p2pi_grid *grid = &self->survey.table.grid;
     const p2p_status st = survey(self);
 
-    if (st != P2P_EINVAL || grid->names != NULL || grid->delimiter == 0 || is_given(self, "header"))
+    if (st != P2P_EINVAL || grid->names != NULL || grid->sheet == NULL || is_given(self, "header"))
         return st;
     self->origin.input.param.header = P2PI_YES;
     if ((self->needs_header = survey(self) == P2P_OK))
@@ -167,7 +168,9 @@ survey_with_markers(chooser *self)
 static p2p_status
 refuse_spoiled(const chooser *self, size_t i)
 {
-    const char *word = self->survey.columns[i].levels.sorted[0].word;
+    const p2pi_column_facts *c = &self->survey.columns[i];
+    const p2pi_quantities q = p2pi_levels_quantities(&c->levels);
+    const char *word = q.odd != NULL && c->numbers < c->words ? q.odd : p2pi_levels_at(&c->levels, 0)->word;
 
     return p2p_fail(P2P_EINVAL,
                     "column %s has numbers, but also \"%.40s\": correct it, or write csv:na=WORD:FILE for a missing "
@@ -244,7 +247,7 @@ choose_problem(chooser *self)
     EXPLAIN(self, "label %s has ", p2pi_survey_title(&self->survey, 0).s);
     if (!has_classes)
         EXPLAIN(self, "numbers, so the model is linear regression");
-    else if (distinct > P2PI_SURVEY_DISTINCT)
+    else if (c->distinct_numbers > P2PI_SURVEY_DISTINCT || distinct > P2PI_LEVELS_MAX)
         EXPLAIN(self, "many classes, so the model is softmax regression");
     else
         EXPLAIN(self, "%zu classes, so the model is %s regression", distinct, is_binary ? "logistic" : "softmax");
@@ -313,7 +316,7 @@ is_named(const chooser *self, size_t i)
     p2pi_span references = p2pi_span_of(self->origin.input.param.reference.s), word, name;
 
     while (table->grid.names != NULL && p2pi_next_word(&references, &word))
-        if (p2pi_span_next(&word, '=', &name) && p2pi_span_is(name, table->grid.names[k]))
+        if (p2pi_span_next(&word, '=', &name) && p2pi_names_find(&table->grid, name) == k)
             return true;
     return is_given(self, "use") || table->roles.types[k] == P2PI_CATEGORIES;
 }
@@ -416,6 +419,24 @@ choose_columns(chooser *self)
 
 /* ---- all choices */
 
+/* The option `text`, which is added for some columns, would confirm a letter case that the user has not confirmed. */
+static p2p_status
+check_spellings(const chooser *self)
+{
+    const p2pi_table *table = &self->survey.table;
+
+    for (size_t i = 0; i < table->roles.count; i++) {
+        const p2pi_column_quality verdict = i > 0 ? verdict_of(self, i) : P2PI_COLUMN_PLAIN;
+
+        if (verdict <= P2PI_COLUMN_CODES && !is_text(self, i))
+            P2P_TRY(p2pi_table_check_numbers(table, table->roles.used[i]));
+        if (verdict <= P2PI_COLUMN_CODES && p2pi_levels_check_case(&self->survey.columns[i].levels) != P2P_OK)
+            return p2pi_fail_context(P2P_EPARSE, "%s: column %s", self->origin.input.path,
+                                     p2pi_survey_title(&self->survey, i).s);
+    }
+    return P2P_OK;
+}
+
 static p2p_status
 choose_from_rows(chooser *self)
 {
@@ -434,7 +455,7 @@ choose_from_rows(chooser *self)
     if (st == P2P_OK)
         st = choose_columns(self);
     if (st == P2P_OK)
-        return P2P_OK;
+        return check_spellings(self);
     return p2pi_fail_context(st, "%s", self->origin.input.path);
 }
 

@@ -2,6 +2,7 @@
 #include "tables/problems/built_in.h"
 
 #include "core/base/fail.h"
+#include "core/base/word_index.h"
 
 #include <math.h>
 #include <p2popt/random.h>
@@ -74,12 +75,6 @@ class_name(const p2p_column *label, double value)
     return name;
 }
 
-static bool
-names_class(const char *word, const p2p_column *label, const p2p_text *name)
-{
-    return strcmp(word + (label->level_count == 0 && word[0] == '+'), name->s) == 0;
-}
-
 /*
  * Decide whether the first of the two classes is the positive one. The option `positive` names it. Otherwise it is
  * the second, unless the names make the choice evident. A model that reports the odds of an event refuses to guess
@@ -99,8 +94,11 @@ choose_positive_class(const p2p_problem *self, const p2p_text names[2], const ch
             return P2P_EINVAL;
         return P2P_OK;
     }
-    *is_first = names_class(positive, label, &names[0]);
-    if (!*is_first && !names_class(positive, label, &names[1]))
+    const size_t found = p2pi_word_among(positive + (label->level_count == 0 && positive[0] == '+'),
+                                         (const char *[]){ names[0].s, names[1].s }, 2);
+
+    *is_first = found == 0;
+    if (found == P2PI_NO_WORD)
         return p2p_fail(P2P_EINVAL, "positive=%.64s: expected the class \"%.64s\" or \"%.64s\"", positive, names[0].s,
                         names[1].s);
     return P2P_OK;

@@ -1,4 +1,5 @@
 libinternal_la_SOURCES += \
+	%D%/csv_cell.c \
 	%D%/families.c %D%/families.h \
 	%D%/term_text.c
 

@@ -16,17 +16,6 @@ enum { NAME_WIDTH_MAX = 40, NUMBER_WIDTH = 11 };
 /* ---- CSV */
 
 static void
-put_text(FILE *stream, const char *text)
-{
-    const char *quote = strpbrk(text, ",\"\r\n") != NULL ? "\"" : "";
-
-    fputs(quote, stream);
-    for (; *text != '\0'; text++)
-        fputs(*text == '"' ? "\"\"" : (char[]){ *text, '\0' }, stream);
-    fputs(quote, stream);
-}
-
-static void
 put_number(FILE *stream, double value)
 {
     char number[32] = "";
@@ -39,7 +28,7 @@ put_number(FILE *stream, double value)
 static void
 put_term(FILE *stream, const p2p_term *term)
 {
-    put_text(stream, term->name);
+    p2p_csv_put_text(stream, "", term->name);
     put_number(stream, term->estimate);
     put_number(stream, term->ratio);
     fprintf(stream, ",%d\n", term->is_reference);

@@ -6,8 +6,9 @@
 #include <string.h>
 #include <unistd.h>
 
-static const char table[] = "y,age,ward,w,town\n"
-                            "no,30,A,1,Ulm\nyes,40,B,2,Ulm\nno,50,B,3,Ulm\nyes,60,C,4,Bonn\nno,70,A,5,Bonn\n";
+static const char table[] =
+    "y,age,ward,w,town\n"
+    "no,30 a,A,1,Ulm\nyes,40 a,B,2,Ulm\nno,50 a,B,3,Ulm\nyes,60 a,C,4,Bonn\nno,70 a,A,5,Bonn\n";
 
 /* Returns a descriptor at the start of the exported second shard. All other data are destroyed. */
 static int
@@ -49,6 +50,7 @@ START_TEST(a_table_keeps_its_description)
     ck_assert(data->auxiliary[P2PI_WEIGHTS][2] == 3 && data->auxiliary[P2PI_OFFSETS] == NULL);
     ck_assert_str_eq(data->schema.columns[1].name, "ward");
     ck_assert_str_eq(data->schema.columns[1].levels[2], "C");
+    ck_assert_str_eq(data->schema.units[0], "a");
     ck_assert_str_eq(data->schema.label.levels[1], "yes");
     ck_assert_str_eq(data->schema.site_names[1], "Ulm");
     ck_assert(data->schema.site_rows[0] == 2 && data->schema.classes[1] == 1 && data->total == 5);

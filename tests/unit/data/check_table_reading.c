@@ -37,16 +37,15 @@ static const struct {
     { "", "v\ta b\n1\t2\n0\t4\n", "1:2 0:4", "header, tab" },
     { "", "v  \"a b\"\n 1 \t2 \n0 4\n", "1:2 0:4", "header, space" },
     { "", "# v a\n1 2\n0 4\n", "1:2 0:4", "header, space" },
-    { "", "v,a,\n1,2,\n0,4,\n", "1:2 0:4", "column 3 is left out" },
+    { "", "v,a,\n1,2,\n0,4,\n", "1:2 0:4", "1 feature, 2 rows" },
     /* decimal commas */
     { "", "3,5;2,25\n-0,5;4\n", "3.5:2.25 -0.5:4", "no header, semicolon, decimal comma" },
     { "", "3,5\t2,5\n0,5\t4,5\n", "3.5:2.5 0.5:4.5", "delimiter=comma also fits" },
     { "", "3,5 2,5\n0,5 4,5\n", "3.5:2.5 0.5:4.5", "space, decimal comma" },
     { "", "v,a\n1,\"2,5\"\n0,4\n", "1:2.5 0:4", "comma, decimal comma" },
-    { "", "v;a\n1;2,500\n0;4\n", "1:2.5 0:4", "may be thousands separators" },
     { "decimal=comma", "v,a\n1,\"2,500\"\n0,4\n", "1:2.5 0:4", "decimal comma" },
     { "skip=day", "v;day;a\n1;1.2;2,5\n0;3.2;4\n", "1:2.5 0:4", "decimal comma" },
-    { "", "v;a;b\n1.5;0.125;950\n1.250;1.125;1.200\n", "1.5:0.125,950 1.25:1.125,1.2", "points in column \"b\" are" },
+    { "", "v;a;b\n1.5;0.125;950\n1.250;1.125;1.200\n", "1.5:0.125,950 1.25:1.125,1.2", "header, semicolon\n" },
     /* headers */
     { "", "arrow1,arrow2\n1,2\n0,4\n", "1:2 0:4", "header, comma" },
     { "", "# visits,a\n1,2\n0,4\n", "1:2 0:4", "\"# \" before the first name is left out" },
@@ -77,7 +76,6 @@ static const struct {
     { "", "a,Target,b\n5,1.5,2\n3,0,4\n", "1.5:5,2 0:3,4", "numeric labels in column \"Target\"," },
     { "label=v", "v,town,a\n1,Ulm,0\n0,Bonn,4\n1,Ulm,5\n", "1:0,1,0 0:1,0,4 1:0,1,5", "in column \"town\" (2)" },
     { "label=v,text=doors/v", "v,doors\n4,2\n2,5more\n4,2.0\n", "1:1,0 0:0,1 1:1,0", "2 features from 1 column," },
-    { "label=v", "v,town\n1,K\366ln\n0,K\303\266ln\n", "1:1 0:1", "read as Latin-1" },
     /* missing values */
     { "missing=mean", "v,a\n1,2\n1,\n1,NA\n1,NaN\n1,?\n1,4\nNA,99\n", "1:2 1:3 1:3 1:3 1:3 1:4",
       "1 of 7 rows is dropped because of missing values\n4 missing values" },
@@ -90,16 +88,6 @@ static const struct {
     { "missing=mean,scale=standard", "v,a\n1,0\n1,\n1,\n1,4\n", "1:-1.41421 1:0 1:0 1:1.41421", "2 missing" },
     { "scale=range", "v,town,a\n1,Ulm,-2\n0,Hof,0\n1,Ulm,6\n", "1:0,1,0 0:1,0,0.25 1:0,1,1", "3 features" },
 };
-
-static const char *
-write_table(const char *options, const char *text)
-{
-    static char path[128];
-
-    write_text("x.csv", text);
-    snprintf(path, sizeof path, "csv:%s%sx.csv", options, options[0] ? ":" : "");
-    return path;
-}
 
 START_TEST(tables_are_read_and_reported)
 {
@@ -129,13 +117,14 @@ static const struct {
     { "", " v a\n0 1 2\n1  4\n", "x.csv:2: 3 columns: expected 2; in a space-separated file", P2P_EPARSE },
     { "", "v a b\n1  2\n0 4 \n",
       "x.csv:2: 2 columns: expected 3; in a space-separated file, write an empty cell as NA", P2P_EPARSE },
-    { "", "v,a\r1,2\r0,4\r", "x.csv:1: a line ends with CR alone", P2P_EPARSE },
     { "", "v,a\n1,2\n\n0,?\n", "x.csv:4: row 2, column 2 (\"a\"): \"?\" is a missing value", P2P_EPARSE },
-    { "", "v,a\n1,2\n0,\"4\n1,5\n", "x.csv: a quote in record 3 is still open after 2 lines", P2P_EPARSE },
+    { "", "v,a\n1,2\n0,\"4\n1,5\n", "x.csv:3: a quote in \"0,\"4 1,5\" is still open after 2 lines", P2P_EPARSE },
     { "", "v,a\n1,2\n0,\"4\"5\n", "x.csv:3: column 2: text after the closing quote", P2P_EPARSE },
-    { "", "v;a\n1;2,5\n0;1.000\n", "\"1.000\": expected a decimal comma as in the preceding numbers", P2P_EPARSE },
-    { "decimal=point", "v;a\n1;2,5\n", "\"2,5\": expected a decimal point as in the decimal option", P2P_EPARSE },
-    { "", "v,a\n1,\"2,500\"\n0,900\n", "row 1: a comma may be a thousands separator", P2P_EPARSE },
+    { "", "v;a\n1;2,5\n0;1.5\n", "x.csv:3: \"1.5\" in column 2 contradicts the decimal comma of the other numbers",
+      P2P_EPARSE },
+    { "decimal=point", "v;a\n1;2,5\n", "\"2,5\" in column 2 contradicts the decimal point of the decimal option",
+      P2P_EPARSE },
+    { "", "v,a\n1,\"2,500\"\n0,900\n", "is 2500 if the comma separates thousands, and otherwise 2.5", P2P_EPARSE },
     { "", "v,a\n1,1O\n0,11\n", "\"11\": expected text, like \"1O\" above; text=COLUMN", P2P_EPARSE },
     { "missing=drop", "v,a\n1,\n", "all 1 rows are dropped", P2P_EPARSE },
     { "missing=mean", "v,a\n1,\n", "column \"a\" has only missing values", P2P_EINVAL },

@@ -7,6 +7,7 @@
 #include "tables/data/dataset.h"
 
 #include <p2popt/internal/all.h>
+#include <stdio.h>
 
 static inline p2p_data *
 read_data(const char *path)
@@ -15,6 +16,17 @@ read_data(const char *path)
 
     ck_ok(p2p_data_read(&data, path, NULL));
     return data;
+}
+
+/* Saves x.csv, and returns its spec with these options. */
+static inline const char *
+write_table(const char *options, const char *text)
+{
+    static char path[128];
+
+    write_text("x.csv", text);
+    snprintf(path, sizeof path, "csv:%s%sx.csv", options, options[0] ? ":" : "");
+    return path;
 }
 
 /* Entry (row, column), dense or sparse. */

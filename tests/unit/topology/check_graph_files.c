@@ -136,6 +136,8 @@ static const struct {
       "a.edges: not connected: node 2 cannot be reached from node 0; 2 components, the largest has 2 of 4 nodes",
       NULL },
     { "New York Boston {}\n", "a.edges:1: \"New York Boston\": expected two nodes", NULL },
+    { "S1 S2\ns1 S3\n", "a.edges:2: \"s1\" differs only in letter case from \"S1\" in line 1", NULL },
+    { "Ulm Hof\nK\366ln Ulm\n", "a.edges:2: the text is not UTF-8", NULL },
     { "{\"nodes\": []}", "a.edges: JSON; expected an edge list", NULL },
     { "graph {\na -- b", "a.edges:2: the file ends; expected a node or }", NULL },
     { "graph { a -- \"b }", "a.edges:1: \"\"b }\": expected a node", NULL },
@@ -200,6 +202,21 @@ static const struct {
     { "g.adjlist", KITE, "a", "a 2\nb {}\nc {'weight': 2}\nb 1\nc {}\nc 1\nd {}\nd 0\n" },
     { "g.txt", "0-1 1-2", "(0, 0)", "(0, 0) (1, 0) {}\n(1, 0) (1, 1) {}\n" },
     { "g.txt", "0-1 1-2", "a", "\ta\tb\tc\na\t0\t1\t0\nb\t1\t0\t1\nc\t0\t1\t0\n" },
+    /* from spreadsheets, or typed */
+    { "g.txt", KITE, "p", "sep=;\r\nsource;target\r\np;q\r\np;r\r\nq;r\r\nr;s\r\n" },
+    { "g.txt", KITE, "p", "Links of the swarm,\n,\nsource,target\np,q\np,r\nq,r\nr,s\n\nAs of May\n" },
+    { "g.txt", KITE, NULL, "Links\n0,1\n0,2\n1,2\n2,3\n" },
+    { "g.txt", KITE, NULL, "Links of the swarm\n\n0 1\n0 2\n1 2\n2 3\n" },
+    { "g.txt", KITE, "p", ",,\n,from,to,\n,p,q,\n,p,r,\n,from,to,\n,q,r,\n,r,s,\n" },
+    { "g.txt", KITE, "p", "p|q\np|r\nq|r\nr|s\n" },
+    { "g.txt", KITE, "a", ",a,b,c,d\na,,1,1,\nb,1,,1,\nc,1,1,,1\nd,,,1,\n" },
+    { "g.txt", KITE, "a", "site\ta\tb\tc\td\na\t\t1\t1\t\nb\t1\t\t1\t\nc\t1\t1\t\t1\nd\t\t\t1\t\n" },
+    { "g.txt", KITE, "a", "a,b,c,d\n0,1,1,0\n1,0,1,0\n1,1,0,1\n0,0,1,0\n" },
+    { "g.txt", KITE, "p;1", "from,to,length\n,,(km)\np;1,q,2\np;1,r,3\nq,r,4\nr,s,5\nTotal,,14\n" },
+    { "g.txt", KITE, NULL, ";1;1;\n;;1;\n;;;1\n;;;\n" },
+    { "g.txt", KITE, "K\u00f6ln", "K\u00f6ln,Ulm\nKo\u0308ln,Hof\u00a0\nULM,Hof\nhof,Kiel\n" },
+    { "g.txt", KITE, "a", "a,b\nb,a,c\nc,a,d\n" },
+    { "g.txt", KITE, "a", "graph { a -- A; a -- b; A -- b; b -- B }" },
     { "g.lgl", KITE, "a", "# a\nb 2\nc 3\n# b\nc 1\n# c\nd 1\n" },
     { "g.txt", KITE, NULL, "0 1 1 0\n1 0 1 0\n1 1 0 1\n0 0 1 0\n" },
     { "g.txt", KITE, "a", ";a;b;c;d\na;0;1;1;0\nb;1;0;1;0\nd;0;0;1;0\nc;1;1;0;1\n" },
@@ -279,6 +296,9 @@ static const char *const with_weights[] = {
     "0 1 0.25\n",
     "a b {'km': 7, 'weight': 0.25}\n",
     "Source,Target,Type,Id,Label,Weight\na,b,Undirected,0,,0.25\n",
+    "source;target;weight\na;b;0,25\n",
+    ("<graphml><key id='w' for='edge' attr.name='weight'><default> 0.25 </default></key>"
+     "<graph><node id='a'/><node id='b'/><edge source='a' target='b'/></graph></graphml>"),
     "graph { edge [weight=0.25] a -- b }",
     "graph [ node [ id 0 ] node [ id 1 ] edge [ source 0 target 1 weight 0.25 ] ]",
     "%%MatrixMarket matrix coordinate real symmetric\n2 2 1\n2 1 0.25\n",
@@ -424,6 +444,57 @@ START_TEST(bad_graphml_is_refused)
     ck_assert_msg(strstr(p2p_last_error(), bad_graphml[_i].message) != NULL, "message \"%s\", expected \"%s\"",
                   p2p_last_error(), bad_graphml[_i].message);
     ck_assert_ptr_null(t);
+}
+END_TEST
+
+/* An edge of either format may override the direction that its graph has by default. */
+START_TEST(edges_have_their_own_types)
+{
+    static const char *const texts[] = {
+        "<gexf><graph defaultedgetype='directed'><nodes><node id='0'/><node id='1'/><node id='2'/></nodes><edges>"
+        "<edge source='0' target='1' type='undirected'/><edge source='1' target='2'/><edge source='2' target='0'/>"
+        "</edges></graph></gexf>",
+        "<gexf><graph defaultedgetype='mutual'><nodes><node id='0'/><node id='1'/><node id='2'/></nodes><edges>"
+        "<edge source='0' target='1'/><edge source='1' target='2' type='directed'/>"
+        "<edge source='2' target='0' type='directed'/></edges></graph></gexf>",
+        "<graphml><graph edgedefault='directed'><node id='0'/><node id='1'/><node id='2'/>"
+        "<edge source='0' target='1' directed='false'/><edge source='1' target='2'/><edge source='2' target='0'/>"
+        "</graph></graphml>",
+    };
+    char spec[160];
+    p2p_topology *t, *plain;
+
+    snprintf(spec, sizeof spec, "file:%s,directed=yes", put("a.edges", "0 1\n1 0\n1 2\n2 0\n"));
+    plain = topology_of(spec, NULL, 0);
+    snprintf(spec, sizeof spec, "file:%s,directed=yes", put("c.graphml", texts[_i]));
+    t = topology_of(spec, NULL, 0);
+    ck_assert_uint_eq(p2p_topology_hash(t), p2p_topology_hash(plain));
+    p2p_topology_destroy(&t);
+    p2p_topology_destroy(&plain);
+    t = read_text("c.graphml", texts[_i]);
+    ck_assert_ptr_nonnull(strstr(p2p_topology_notice(t), "directed edges treated as undirected"));
+    p2p_topology_destroy(&t);
+}
+END_TEST
+
+static const char *const position_files[] = {
+    "0 0\n1.5 0\n0.5 1\n0.5 2.5\n",
+    "0:0\n1.5:0\n0.5:1\n0.5:2.5\n",
+    "\357\273\277x;y\r0;0\r1,5;0\r0,5;1\r0,5;2,5\r",
+    "Robots,,\n\"name\",\"x\",\"y\"\nA,\"0\",0 m\nB,1.5,0 m\nC,0.5,1 m\nD,0.5,2.5 m\n",
+    ",0,1\n0,0,0\n1,1.5,0\n2,0.5,1\n3,0.5,2.5\n",
+    "# metres\nnode\tx\ty\n10\t0\t0\n20\t1.5\t0\n30\t0.5\t1\n40\t0.5\t2.5\n",
+};
+
+START_TEST(positions_are_read_as_people_save_them)
+{
+    char spec[160];
+    p2p_topology *t;
+
+    snprintf(spec, sizeof spec, "geometric:range=1.6,file=%s", put("g.txt", position_files[_i]));
+    t = topology_of(spec, NULL, 0);
+    ck_assert_str_eq(edges_text(t), KITE);
+    p2p_topology_destroy(&t);
 }
 END_TEST
 
@@ -624,6 +695,9 @@ graph_files_suite(void)
     tcase_add_loop_test(tc, real_graphml_files_are_read, 0, 2);
     tcase_add_test(tc, graphml_is_read);
     tcase_add_loop_test(tc, bad_graphml_is_refused, 0, sizeof bad_graphml / sizeof *bad_graphml);
+    tcase_add_loop_test(tc, edges_have_their_own_types, 0, 3);
+    tcase_add_loop_test(tc, positions_are_read_as_people_save_them, 0,
+                        sizeof position_files / sizeof *position_files);
     tcase_add_test(tc, graphml_has_bounds);
     tcase_add_test(tc, matrices_are_read);
     tcase_add_test(tc, a_periodic_matrix_has_no_negative_weights);

@@ -68,7 +68,7 @@ take_attributes(dot_parser *p, attributes found)
     return found;
 }
 
-/* Names a node, replacing DOT's line-break escapes by spaces. The label \N means the node's id, and is ignored. */
+/* Names a node, replacing DOT's line-break escapes by spaces and &amp; by &. The label \N means the node's id, and is ignored. */
 static void
 take_label(dot_parser *p, uint32_t node, p2pi_span text)
 {
@@ -82,6 +82,8 @@ take_label(dot_parser *p, uint32_t node, p2pi_span text)
 
         i += (size_t)escaped;
         name[len++] = escaped && strchr("nlr", text.at[i]) != NULL ? ' ' : text.at[i];
+        if (text.len - i >= strlen("&amp;") && memcmp(text.at + i, "&amp;", strlen("&amp;")) == 0)
+            i += strlen("amp;");
     }
     p2pi_graph_label(p->graph, node, (p2pi_span){ name, len });
 }

@@ -91,7 +91,7 @@ has_end(p2pi_graph_line line, p2pi_span node)
     for (int i = 0; i < 2; i++) {
         const p2pi_span end = p2pi_graph_field(&line);
 
-        if (end.len == node.len && memcmp(end.at, node.at, node.len) == 0)
+        if (p2pi_graph_names_match(end, node))
             return true;
     }
     return false;

@@ -4,6 +4,7 @@
 #include "core/topology/generator.h"
 #include "core/topology/site_names.h"
 
+#include "core/base/delimited/text_lines.h"
 #include "core/base/file.h"
 #include "core/base/text.h"
 
@@ -118,6 +119,13 @@ static const struct {
     { p2pi_is_gml, p2pi_gml_parse },     { NULL, p2pi_graph_list_parse },
 };
 
+static p2p_status
+accept_line(void *user, char *line)
+{
+    (void)user, (void)line;
+    return P2P_OK;
+}
+
 p2p_status
 p2pi_graph_parse(p2pi_edges *out, const char *path, const uint8_t *bytes, size_t len)
 {
@@ -128,9 +136,12 @@ p2pi_graph_parse(p2pi_edges *out, const char *path, const uint8_t *bytes, size_t
 
     p2pi_text_append(out->source, sizeof out->source, "%s", path);
     if (memchr(text.at, '\0', text.len) != NULL)
-        return p2p_fail(P2P_EPARSE, "%s: binary, compressed or UTF-16 data; expected " P2PI_GRAPH_FORMATS, path);
+        return p2p_fail(P2P_EPARSE,
+                        "%s: binary, compressed or UTF-16 data; expected UTF-8 text with " P2PI_GRAPH_FORMATS, path);
     if (text.len > 0 && (text.at[0] == '{' || text.at[0] == '['))
         return p2p_fail(P2P_EPARSE, "%s: JSON; expected " P2PI_GRAPH_FORMATS, path);
+    if (!is_xml(text)) /* XML states its own encoding */
+        P2P_TRY(p2pi_text_file_lines(&(p2pi_text_file){ path, text }, accept_line, NULL));
     while (formats[f].matches != NULL && !formats[f].matches(text))
         f++;
     formats[f].parse(&graph, text);
@@ -203,6 +214,7 @@ typedef struct {
 static p2p_status
 build_from(const char *path, const file_param *p, size_t nodes, p2pi_edges *out)
 {
+    out->keeps_directions = p->directed != 0;
     P2P_TRY(p2pi_graph_read(out, path, p->largest != 0));
     if (nodes != 0 && out->nodes != nodes)
         return p2p_fail(P2P_EINVAL, "%s: %zu nodes, but %zu were requested", path, out->nodes, nodes);

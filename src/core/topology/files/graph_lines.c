@@ -3,6 +3,8 @@
 
 #include "core/topology/files/graph_lines.h"
 
+#include "core/base/delimited/fields.h"
+
 #include <string.h>
 
 static p2pi_span
@@ -111,20 +113,46 @@ p2pi_graph_next_row(p2pi_graph_line *self)
     return false;
 }
 
+static int
+open_parentheses(p2pi_span text)
+{
+    int depth = 0;
+
+    for (size_t i = 0; i < text.len; i++)
+        depth += (text.at[i] == '(') - (text.at[i] == ')');
+    return depth;
+}
+
+static bool
+follows_with_comma(p2pi_span fields)
+{
+    const size_t len = before(fields, ", \t").len;
+
+    return len < fields.len && fields.at[len] == ',';
+}
+
+/* A separator between parentheses belongs to the name, because networkx writes the node (0, 1) without quotes. */
 p2pi_span
 p2pi_graph_field(p2pi_graph_line *self)
 {
-    const char ends[] = { self->separator, self->separator == ' ' ? '\t' : '\0', '\0' };
-    p2pi_span field;
+    char separator = self->separator;
+    p2pi_text_field field;
 
     if (self->fields.len == 0)
         return p2pi_span_of("");
-    field = before(self->fields, self->separator == ':' ? ", \t" : ends);
-    self->fields = skip(after(self->fields, field.len + 1), " \t");
-    field = trim(field);
-    if (field.len >= 2 && field.at[0] == '"' && field.at[field.len - 1] == '"')
-        return (p2pi_span){ field.at + 1, field.len - 2 };
-    return field;
+    if (separator == ':')
+        separator = follows_with_comma(self->fields) ? ',' : ' ';
+    field = p2pi_text_field_take(&self->fields, separator != '\0' ? separator : ' ');
+    for (int depth = field.text.len == field.raw.len ? open_parentheses(field.raw) : 0;
+         depth > 0 && !field.is_last;) {
+        const p2pi_text_field next = p2pi_text_field_take(&self->fields, separator);
+
+        depth += open_parentheses(next.raw);
+        field.text.len = (size_t)(next.raw.at + next.raw.len - field.text.at);
+        field.is_last = next.is_last;
+    }
+    self->fields = skip(self->fields, separator == '\t' ? " " : " \t");
+    return field.text;
 }
 
 p2pi_span

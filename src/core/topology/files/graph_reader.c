@@ -4,7 +4,7 @@
  */
 #include "core/topology/files/graph_reader.h"
 
-#include "core/base/fnv.h"
+#include "core/base/delimited/spelled_number.h"
 #include "core/base/grow.h"
 #include "core/base/text.h"
 #include "core/base/token.h"
@@ -44,12 +44,30 @@ double
 p2pi_graph_number(p2pi_span text)
 {
     char copy[64] = "";
+    p2pi_spelled_number number;
     double value;
 
     if (text.len == 0 || text.len >= sizeof copy)
         return NAN;
     memcpy(copy, text.at, text.len);
-    return p2pi_token_real(copy, &value) ? value : NAN;
+    if (p2pi_token_real(copy, &value))
+        return value;
+    /* A decimal comma, unless it may separate thousands. Parentheses or a unit belong to a name. */
+    const bool is_number = copy[0] != '(' && p2pi_spelled_number_read(copy, &number) && number.decimal == ',';
+
+    return is_number && number.unit[0] == '\0' ? number.value : NAN;
+}
+
+bool
+p2pi_graph_names_match(p2pi_span a, p2pi_span b)
+{
+    char first[P2PI_NAME_MAX + 1], second[P2PI_NAME_MAX + 1];
+
+    if (a.len > P2PI_NAME_MAX || b.len > P2PI_NAME_MAX)
+        return false;
+    ((char *)memcpy(first, a.at, a.len))[a.len] = '\0';
+    ((char *)memcpy(second, b.at, b.len))[b.len] = '\0';
+    return p2pi_words_match(first, second);
 }
 
 bool
@@ -65,33 +83,6 @@ p2pi_graph_word_is(p2pi_span text, const char *word)
 
 /* ---- nodes and edges */
 
-/* FNV-1a with linear probing. */
-static uint32_t *
-slot_of(const p2pi_graph_reader *self, p2pi_span id)
-{
-    uint32_t hash = p2pi_fnv32(P2PI_FNV32_START, id.at, id.len), *slot;
-
-    while (*(slot = &self->slots[hash++ % (2 * self->capacity)]) != 0 && !p2pi_span_is(id, self->nodes[*slot - 1].id))
-        continue;
-    return slot;
-}
-
-/* Reserves space for one more node, and rebuilds the hash table of ids if the capacity grows. */
-static p2p_status
-grow_node_table(p2pi_graph_reader *self)
-{
-    if (self->count < self->capacity)
-        return P2P_OK;
-    if (p2pi_grow("nodes", &self->nodes, &self->capacity, self->count + 1, sizeof *self->nodes) != P2P_OK)
-        return P2P_ENOMEM;
-    free(self->slots);
-    if ((self->slots = calloc(2 * self->capacity, sizeof *self->slots)) == NULL)
-        return p2pi_fail_memory("nodes", 2 * self->capacity * sizeof *self->slots);
-    for (uint32_t i = 0; i < self->count; i++)
-        *slot_of(self, p2pi_span_of(self->nodes[i].id)) = i + 1;
-    return P2P_OK;
-}
-
 static char *
 copy_of(p2pi_graph_reader *self, p2pi_span text)
 {
@@ -102,26 +93,52 @@ copy_of(p2pi_graph_reader *self, p2pi_span text)
     return copy;
 }
 
+static uint32_t
+add_node(p2pi_graph_reader *self, const char *id)
+{
+    char *copy;
+
+    self->status = p2pi_grow("nodes", &self->nodes, &self->capacity, self->count + 1, sizeof *self->nodes);
+    if (self->status != P2P_OK || (copy = copy_of(self, p2pi_span_of(id))) == NULL)
+        return 0;
+    self->nodes[self->count] =
+        (file_node){ .id = copy, .label = NULL, .line = self->line, .key = SIZE_MAX, .index = (uint32_t)self->count };
+    self->status = p2pi_word_index_add(&self->ids, copy);
+    return (uint32_t)self->count++;
+}
+
+/* Returns the node that a person has meant by this spelling, or P2PI_NO_WORD for a new one. */
+static size_t
+find_typed(p2pi_graph_reader *self, const char *name)
+{
+    const size_t twin = p2pi_word_index_twin(&self->ids, name);
+
+    if (twin != P2PI_NO_WORD && !p2pi_words_are_one(self->nodes[twin].id, name))
+        p2pi_graph_fail(
+            self,
+            "\"%.40s\" differs only in letter case from \"%.40s\" in line %zu: expected one spelling for a "
+            "node, and different names for different nodes",
+            name, self->nodes[twin].id, self->nodes[twin].line);
+    return twin;
+}
+
 uint32_t
 p2pi_graph_node(p2pi_graph_reader *self, p2pi_span id)
 {
-    uint32_t *slot;
+    char name[P2PI_NAME_MAX + 1], word[P2PI_WORD];
+    size_t found;
 
     if (id.len == 0 || id.len > P2PI_NAME_MAX)
         p2pi_graph_fail(self, "node \"%.*s\": expected an id of 1 to %d bytes", P2PI_SHOWN(id), P2PI_NAME_MAX);
-    if (self->status == P2P_OK)
-        self->status = grow_node_table(self);
     if (self->status != P2P_OK)
         return 0;
-    if (*(slot = slot_of(self, id)) == 0) {
-        self->nodes[self->count] = (file_node){ .id = copy_of(self, id),
-                                                .label = NULL,
-                                                .line = self->line,
-                                                .key = SIZE_MAX,
-                                                .index = (uint32_t)self->count };
-        *slot = (uint32_t)++self->count;
-    }
-    return *slot - 1;
+    ((char *)memcpy(name, id.at, id.len))[id.len] = '\0';
+    if ((found = p2pi_word_index_exact(&self->ids, name)) != P2PI_NO_WORD)
+        return (uint32_t)found;
+    if (!self->is_typed || !p2pi_word_clean(word, name))
+        return add_node(self, name);
+    found = find_typed(self, word);
+    return found != P2PI_NO_WORD ? (uint32_t)found : add_node(self, word);
 }
 
 uint32_t
@@ -218,10 +235,8 @@ name_rank(p2pi_edges *out, size_t rank, const file_node *node)
 }
 
 static p2p_status
-assign_ranks(p2pi_graph_reader *self)
+assign_ranks(p2pi_graph_reader *self, uint32_t *rank_of)
 {
-    uint32_t *rank_of = self->slots; /* the hash table is no longer needed */
-
     P2P_TRY(p2pi_edges_set_nodes(self->out, self->count));
     qsort(self->nodes, self->count, sizeof *self->nodes, by_key);
     for (uint32_t rank = 0; rank < self->count; rank++) {
@@ -252,12 +267,15 @@ keep_numbers(p2pi_graph_reader *self)
 static void
 renumber(p2pi_graph_reader *self)
 {
+    uint32_t *rank_of = calloc(self->count, sizeof *rank_of);
+
     if (self->declared > 0)
         check_declared(self);
     else
         choose_keys(self);
     if (self->status == P2P_OK)
-        self->status = assign_ranks(self);
+        self->status = rank_of != NULL ? assign_ranks(self, rank_of) : p2pi_fail_memory("nodes", self->count);
+    free(rank_of);
 }
 
 p2p_status
@@ -275,6 +293,6 @@ p2pi_graph_finish(p2pi_graph_reader *self)
         free(self->nodes[i].label);
     }
     free(self->nodes);
-    free(self->slots);
+    p2pi_word_index_clear(&self->ids);
     return self->status;
 }

@@ -5,7 +5,7 @@
 #ifndef P2PI_GRAPH_READER_H
 #define P2PI_GRAPH_READER_H
 
-#include "core/base/span.h"
+#include "core/base/word_index.h"
 #include "core/topology/edges.h"
 
 /** Maximum length of the name of a node, in bytes. */
@@ -23,9 +23,10 @@ typedef struct {
     size_t line;
     bool weighted; /* the weights of the file become the mixing matrix */
     bool ignored;  /* the file has weights that are not used */
+    bool is_typed; /* people type this format, so ids are compared as words (words.h), and not as bytes */
     struct p2pi_file_node *nodes;
     size_t count, capacity, declared;
-    uint32_t *slots; /* hash table of 2 * capacity entries: index of a node + 1, or 0 */
+    p2pi_word_index ids;
 } p2pi_graph_reader;
 
 /** Fail with P2P_EPARSE. The message begins with path:line. */
@@ -47,6 +48,8 @@ p2p_status p2pi_graph_finish(p2pi_graph_reader *self);
 
 /** The finite number that fills the span, or NaN. */
 double p2pi_graph_number(p2pi_span text);
+/** Returns true if two names have the same key (words.h). */
+bool p2pi_graph_names_match(p2pi_span a, p2pi_span b);
 /** Compare with a lower-case word, ignoring the case of ASCII letters. */
 bool p2pi_graph_word_is(p2pi_span text, const char *word);
 

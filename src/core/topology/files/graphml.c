@@ -17,11 +17,16 @@ typedef enum { DATA_LABEL, DATA_NAME, DATA_WEIGHT, DATA_KINDS, DATA_OTHER = DATA
 typedef struct {
     XML_Parser parser;
     p2pi_graph_reader *graph;
-    bool gexf;   /* nodes and edges are one level deeper, in <nodes> and <edges> */
-    bool mixing; /* the key of the weights is called mixing-weight */
+    bool gexf;                              /* nodes and edges are one level deeper, in <nodes> and <edges> */
+    bool mixing;                            /* the key of the weights is called mixing-weight */
+    bool is_directed, is_mutual_by_default; /* the default type of the edges */
+    bool is_mutual;                         /* the current edge has both directions */
     int depth, graphs, graph_depth, node_depth, edge_depth, data_depth;
     char keys[DATA_KINDS][KEY_MAX]; /* "": no such key */
+    char defaults[DATA_KINDS][P2PI_NAME_MAX + 1];
+    data_kind key; /* of the latest <key> */
     data_kind data;
+    bool is_default;                          /* the text belongs to a <default>, and not to a <data> */
     char text[DATA_KINDS][P2PI_NAME_MAX + 1]; /* data of the current node or edge */
     uint32_t node, target;
 } graphml_reader;
@@ -65,6 +70,7 @@ start_key(graphml_reader *r, const XML_Char **attributes)
     const char *domain = attribute(attributes, "for");
     data_kind kind = DATA_OTHER;
 
+    r->key = DATA_OTHER;
     if (domain == NULL)
         domain = "all";
     if (id == NULL || name == NULL)
@@ -80,10 +86,20 @@ start_key(graphml_reader *r, const XML_Char **attributes)
         kind = DATA_WEIGHT;
     if (kind == DATA_OTHER)
         return;
+    r->key = kind;
+    r->defaults[kind][0] = '\0';
     if (strlen(id) >= KEY_MAX)
         STOP(r, "key \"%.40s...\": the id is longer than %d bytes", id, KEY_MAX - 1);
     else
         strcpy(r->keys[kind], id);
+}
+
+static void
+start_default(graphml_reader *r)
+{
+    r->data = r->key;
+    r->data_depth = r->depth;
+    r->is_default = true;
 }
 
 static void
@@ -94,14 +110,15 @@ start_graph(graphml_reader *r, const XML_Char **attributes)
     if (++r->graphs > 1)
         STOP(r, "%s graph; expected one graph that is not nested", r->graph_depth ? "a nested" : "a second");
     r->graph_depth = r->depth;
-    r->graph->out->directed |= direction != NULL && strcmp(direction, "directed") == 0;
+    r->is_mutual_by_default = direction != NULL && strcmp(direction, "mutual") == 0;
+    r->is_directed = direction != NULL && strcmp(direction, "directed") == 0;
 }
 
-/* GEXF has the label and the weight as attributes. */
+/* An element without data has the default of their key. GEXF has the label and the weight as attributes. */
 static void
 reset_data(graphml_reader *r, data_kind kind, const char *value)
 {
-    memset(r->text, 0, sizeof r->text);
+    memcpy(r->text, r->defaults, sizeof r->text);
     if (value != NULL && strlen(value) <= P2PI_NAME_MAX)
         strcpy(r->text[kind], value);
 }
@@ -132,7 +149,11 @@ start_edge(graphml_reader *r, const XML_Char **attributes)
     r->node = p2pi_graph_node(r->graph, p2pi_span_of(source));
     r->target = p2pi_graph_node(r->graph, p2pi_span_of(target));
     r->edge_depth = r->depth;
-    r->graph->out->directed |= is_any(attribute(attributes, "directed"), "true", "1");
+    const char *type = attribute(attributes, r->gexf ? "type" : "directed");
+    const bool is_arc = type != NULL ? is_any(type, "true", "1") || strcmp(type, "directed") == 0 : r->is_directed;
+
+    r->graph->out->directed |= is_arc;
+    r->is_mutual = !is_arc && (type != NULL || r->is_mutual_by_default);
     reset_data(r, DATA_WEIGHT, attribute(attributes, "weight"));
 }
 
@@ -145,6 +166,7 @@ start_data(graphml_reader *r, const XML_Char **attributes)
     bool in_edge = r->edge_depth != 0 && r->depth == r->edge_depth + 1;
 
     r->data = DATA_OTHER;
+    r->is_default = false;
     for (int kind = 0; key != NULL && kind < DATA_KINDS; kind++)
         if (r->keys[kind][0] != '\0' && strcmp(r->keys[kind], key) == 0 && (kind == DATA_WEIGHT ? in_edge : in_node))
             r->data = (data_kind)kind;
@@ -179,6 +201,8 @@ on_start(void *user, const XML_Char *qualified, const XML_Char **attributes)
         STOP(r, "a hyperedge: expected edges of two nodes");
     else if (strcmp(name, "key") == 0)
         start_key(r, attributes);
+    else if (strcmp(name, "default") == 0 && !r->gexf && r->graphs == 0)
+        start_default(r);
     else if (strcmp(name, "graph") == 0)
         start_graph(r, attributes);
     else if (strcmp(name, "node") == 0 && r->depth == r->graph_depth + 1 + r->gexf)
@@ -196,21 +220,26 @@ on_text(void *user, const XML_Char *text, int len)
 
     if (has_failed(r) || r->data == DATA_OTHER || r->depth != r->data_depth)
         return;
-    if ((size_t)len > P2PI_NAME_MAX - strlen(r->text[r->data]))
+    char *so_far = r->is_default ? r->defaults[r->data] : r->text[r->data];
+
+    if ((size_t)len > P2PI_NAME_MAX - strlen(so_far))
         STOP(r, "data of key \"%s\" is longer than %d bytes", r->keys[r->data], P2PI_NAME_MAX);
     else
-        strncat(r->text[r->data], text, (size_t)len);
+        strncat(so_far, text, (size_t)len);
 }
 
 /* A file may declare the key mixing-weight without using it. */
 static void
 end_edge(graphml_reader *r)
 {
-    const char *weight = r->text[DATA_WEIGHT] + strspn(r->text[DATA_WEIGHT], " \t\n");
+    char weight[P2PI_WORD];
 
+    p2pi_word_copy(weight, r->text[DATA_WEIGHT]);
     if (r->mixing && *weight != '\0')
         p2pi_graph_has_mixing(r->graph);
     p2pi_graph_edge(r->graph, r->node, r->target, p2pi_span_of(weight));
+    if (r->is_mutual && r->graph->out->keeps_directions)
+        p2pi_graph_edge(r->graph, r->target, r->node, p2pi_span_of(weight));
     r->edge_depth = 0;
 }
 
@@ -252,7 +281,7 @@ on_entity(void *user, const XML_Char *name, int is_parameter, const XML_Char *va
 void
 p2pi_graphml_parse(p2pi_graph_reader *graph, p2pi_span text)
 {
-    graphml_reader r = { .parser = XML_ParserCreate(NULL), .graph = graph, .data = DATA_OTHER };
+    graphml_reader r = { .parser = XML_ParserCreate(NULL), .graph = graph, .key = DATA_OTHER, .data = DATA_OTHER };
 
     if (r.parser == NULL) {
         graph->status = p2pi_fail_memory(graph->out->source, sizeof r);

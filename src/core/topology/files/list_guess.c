@@ -4,10 +4,12 @@
  */
 #include "core/topology/files/graph_formats.h"
 #include "core/topology/files/graph_lines.h"
+#include "core/topology/files/graph_sheet.h"
 
 #include "core/base/file.h"
 
 #include <math.h>
+#include <stdlib.h>
 #include <string.h>
 
 typedef struct {
@@ -41,12 +43,6 @@ shape_of(p2pi_span text)
     return s;
 }
 
-static bool
-equal(p2pi_span a, p2pi_span b)
-{
-    return a.len == b.len && memcmp(a.at, b.at, a.len) == 0;
-}
-
 /*
  * A matrix has an empty top-left field, a header that is one field short, or a square of numbers. A square with both
  * a non-zero diagonal and entries above 1 is treated as a list.
@@ -61,7 +57,7 @@ is_matrix(const shape *s, p2pi_graph_line first)
     /* The header of R, or with tabs, has no field above the names. */
     if (p2pi_graph_width(first) + 1 == s->rows && s->widest == s->rows && p2pi_graph_next_row(&second) &&
         p2pi_graph_width(second) == s->rows)
-        return equal(p2pi_graph_field(&first), p2pi_graph_field(&second));
+        return p2pi_graph_names_match(p2pi_graph_field(&first), p2pi_graph_field(&second));
     const bool is_square = s->rows > 2 && s->narrowest == s->rows && s->widest == s->rows;
     return is_square && !s->words && !(s->diagonal && s->above_one);
 }
@@ -73,9 +69,9 @@ lists(p2pi_graph_line line, p2pi_span node, p2pi_span neighbour)
     int lines = 0, found = 0;
 
     while (p2pi_graph_next_row(&line))
-        if (equal(p2pi_graph_field(&line), node))
+        if (p2pi_graph_names_match(p2pi_graph_field(&line), node))
             for (lines++; line.fields.len > 0;)
-                found |= equal(p2pi_graph_field(&line), neighbour);
+                found |= p2pi_graph_names_match(p2pi_graph_field(&line), neighbour);
     return lines == 1 && found;
 }
 
@@ -105,7 +101,7 @@ is_adjacency_list(const shape *s, p2pi_graph_line first)
     if (s->narrowest < s->widest || colons_mark_nodes(first) || p2pi_span_is(second, "--") ||
         p2pi_span_is(second, "->"))
         return true;
-    return !equal(second, last) && lists(first, second, node) && lists(first, last, node);
+    return !p2pi_graph_names_match(second, last) && lists(first, second, node) && lists(first, last, node);
 }
 
 static bool
@@ -251,8 +247,8 @@ check_separator(p2pi_graph_reader *graph, p2pi_span text)
     }
 }
 
-void
-p2pi_graph_list_parse(p2pi_graph_reader *graph, p2pi_span text)
+static void
+parse_list(p2pi_graph_reader *graph, p2pi_span text)
 {
     check_separator(graph, text);
     if (graph->status != P2P_OK)
@@ -264,4 +260,18 @@ p2pi_graph_list_parse(p2pi_graph_reader *graph, p2pi_span text)
         parse_by_shape(graph, text);
     if (may_split_names(text))
         p2pi_edges_note(graph->out, "names split at spaces (quote them to prevent this)");
+}
+
+void
+p2pi_graph_list_parse(p2pi_graph_reader *graph, p2pi_span text)
+{
+    const bool is_ragged = has_ending(graph, ".adjlist") || has_ending(graph, ".adj") || has_ending(graph, ".lgl");
+    char *table = NULL;
+
+    graph->is_typed = true;
+    if (!is_ragged && memchr(text.at, '{', text.len) == NULL)
+        graph->status = p2pi_graph_sheet_crop(graph->out->source, text, &table);
+    if (graph->status == P2P_OK)
+        parse_list(graph, table != NULL ? p2pi_span_of(table) : text);
+    free(table);
 }

@@ -1,13 +1,12 @@
 /* Guesses whether the first record of a CSV file is a header (csv_header.h). */
 #include "tables/data/formats/csv_header.h"
 
-#include "tables/data/formats/csv_fields.h"
 #include "tables/data/table/cells.h"
 
 #include <string.h>
 
-enum { SAMPLE = 100, FIRST_YEAR = 1900 };
-enum { NUMBER_BELOW = 1, REPEATED_BELOW = 2 };
+enum { FIRST_YEAR = 1900 };
+enum { NUMBER_BELOW = 1, REPEATED_BELOW = 2, ANYTHING_BELOW = 4 };
 
 /* The numbers of one record. */
 typedef struct {
@@ -20,16 +19,15 @@ typedef struct {
 typedef struct {
     p2pi_grid *grid;
     size_t records, width;
-    size_t longer;        /* records with one field more than the first */
     size_t consecutive;   /* later records that have only consecutive numbers */
-    const char **fields;  /* of the first record, after an empty name */
+    const char **fields;  /* of the first record */
     unsigned char *below; /* per column: what was observed in the later records */
     sequence numbers;     /* of the first record */
 } head;
 
 /* Finds whether the numeric cells of a row ascend, and whether they are consecutive numbers written as integers. */
 static sequence
-sequence_of(const p2pi_cells *row)
+sequence_of(const p2pi_sheet_record *row)
 {
     sequence s = { .ascending = true, .consecutive = true };
     double value;
@@ -45,44 +43,27 @@ sequence_of(const p2pi_cells *row)
     return s;
 }
 
-static p2p_status
-keep_first(head *self, const p2pi_cells *row)
-{
-    p2pi_arena *arena = self->grid->arena;
-
-    self->width = row->count;
-    self->numbers = sequence_of(row);
-    self->below = p2pi_arena_take(arena, row->count);
-    if ((self->fields = p2pi_arena_array(arena, row->count + 1, sizeof *self->fields)) == NULL)
-        return P2P_ENOMEM;
-    *self->fields++ = "";
-    for (size_t k = 0; k < row->count; k++)
-        self->fields[k] = p2pi_arena_text(arena, row->texts[k]);
-    return p2pi_arena_status(arena);
-}
-
-/* Keeps the first record, and notes for each column whether later records hold numbers or repeat its first cell. */
-static p2p_status
-sample_record(void *user, const p2pi_cells *row)
-{
-    head *self = user;
-    double value;
-
-    if (self->records++ == 0)
-        return keep_first(self, row);
-    self->longer += row->count == self->width + 1;
-    self->consecutive += (size_t)sequence_of(row).consecutive;
-    for (size_t k = 0; k < self->width && row->count == self->width; k++)
-        self->below[k] |= (p2pi_cell_number(row->texts[k], &value) ? NUMBER_BELOW : 0) |
-                          (strcmp(row->texts[k], self->fields[k]) == 0 ? REPEATED_BELOW : 0);
-    return self->records < SAMPLE ? P2P_OK : P2PI_ENOUGH;
-}
-
-/* write.table of R gives the column of the row names no field in the header. */
 static bool
-lacks_first_name(const head *self)
+is_number(const char *text)
 {
-    return self->longer > 0 && self->longer == self->records - 1;
+    p2pi_spelled_number number;
+
+    return p2pi_spelled_number_read(text, &number);
+}
+
+/* Notes for each column whether a later record holds a number, or repeats the cell of the first record. */
+static void
+observe(head *self, const p2pi_sheet_record *row)
+{
+    self->records++;
+    self->consecutive += (size_t)sequence_of(row).consecutive;
+    for (size_t k = 0; k < self->width && k < row->count; k++) {
+        self->below[k] |= ANYTHING_BELOW;
+        if (!(self->below[k] & NUMBER_BELOW) && is_number(row->texts[k]))
+            self->below[k] |= NUMBER_BELOW;
+        if (strcmp(row->texts[k], self->fields[k]) == 0)
+            self->below[k] |= REPEATED_BELOW;
+    }
 }
 
 /* Count the words in the first record for which this observation was made. */
@@ -90,10 +71,9 @@ static size_t
 count_words(const head *self, int finding)
 {
     size_t count = 0;
-    double value;
 
     for (size_t k = 0; k < self->width; k++)
-        count += (self->below[k] & finding) && !p2pi_cell_number(self->fields[k], &value) &&
+        count += (self->below[k] & finding) && !is_number(self->fields[k]) &&
                  !p2pi_cell_is_missing(self->fields[k], self->grid->input->param.na.s);
     return count;
 }
@@ -124,7 +104,9 @@ guess_header(const head *self)
     const sequence *s = &self->numbers;
     bool header;
 
-    if (s->count == 0 && (lacks_first_name(self) || count_words(self, NUMBER_BELOW) > 0))
+    if (s->count == 0 && count_words(self, ANYTHING_BELOW) == 0 && self->records > 1) /* numbers such as 45% */
+        return false;
+    if (s->count == 0 && (self->grid->sheet->has_row_names || count_words(self, NUMBER_BELOW) > 0))
         return true;
     header = s->count > 0 ? numbers_are_names(self) : 2 * count_words(self, REPEATED_BELOW) <= self->width;
     if (header)
@@ -144,21 +126,48 @@ looks_like_row(const head *self)
     return count_words(self, NUMBER_BELOW) == 0 && count_words(self, REPEATED_BELOW) > 0;
 }
 
+static p2p_status
+take_names(p2pi_grid *grid)
+{
+    const p2pi_sheet *sheet = grid->sheet;
+    const size_t width = sheet->left + sheet->width;
+
+    if ((grid->names = p2pi_arena_array(grid->arena, width, sizeof *grid->names)) == NULL)
+        return P2P_ENOMEM;
+    for (size_t k = 0; k < width; k++)
+        grid->names[k] = k == 0 && sheet->has_row_names ? "" : sheet->head->texts[k - sheet->has_row_names];
+    return P2P_OK;
+}
+
+static p2p_status
+decide(p2pi_grid *grid)
+{
+    const int64_t option = grid->input->param.header;
+    const p2pi_sheet *sheet = grid->sheet;
+    head self = { .grid = grid,
+                  .records = 1,
+                  .width = sheet->head->count,
+                  .fields = sheet->head->texts,
+                  .below = p2pi_arena_take(grid->arena, sheet->head->count),
+                  .numbers = sequence_of(sheet->head) };
+
+    if (self.below == NULL)
+        return P2P_ENOMEM;
+    for (size_t i = sheet->header_count; i < sheet->head_count; i++)
+        if (!sheet->has_row_names && !sheet->head[i].is_comment)
+            observe(&self, &sheet->head[i]);
+    if (option == P2PI_GUESSED ? !guess_header(&self) : option == P2PI_NO)
+        return P2P_OK;
+    grid->names_are_cells = looks_like_row(&self);
+    return take_names(grid);
+}
+
 p2p_status
 p2pi_csv_header(p2pi_grid *grid)
 {
-    const int64_t option = grid->input->param.header;
-    head self = { .grid = grid };
-    const p2p_status st = p2pi_csv_fields(grid->input, grid->delimiter, sample_record, &self);
-
-    if (st != P2P_OK && st != P2PI_ENOUGH)
-        return st;
-    grid->width = self.width;
-    if (self.records > 0 && (option == P2PI_GUESSED ? guess_header(&self) : option == P2PI_YES)) {
-        grid->width += (size_t)lacks_first_name(&self);
-        grid->names = self.fields - lacks_first_name(&self);
-        grid->names_are_cells = looks_like_row(&self);
-    }
-    return self.records > (grid->names != NULL) ? P2P_OK
-                                                : p2p_fail(P2P_EPARSE, "%s: contains no rows", grid->input->path);
+    if (grid->sheet->head_count > 0)
+        P2P_TRY(decide(grid));
+    if (grid->sheet->head_count > (grid->names != NULL))
+        return P2P_OK;
+    return p2p_fail(P2P_EPARSE, "%s: contains no rows", grid->input->path);
 }

@@ -4,7 +4,7 @@
 
 #include "tables/data/formats/data_format.h"
 
-/** Set the width and the names of a grid whose delimiter is known. */
+/** Set the names of a grid whose sheet is open. P2P_EPARSE: the file has no rows. */
 p2p_status p2pi_csv_header(p2pi_grid *grid);
 
 #endif

@@ -3,6 +3,7 @@
 #define P2PI_DATA_FORMAT_H
 
 #include "core/base/arena.h"
+#include "core/base/delimited/sheet.h"
 #include "core/base/spec.h"
 #include "tables/data/guesses.h"
 #include "tables/data/records.h"
@@ -10,17 +11,16 @@
 #include <stdbool.h>
 
 enum { P2PI_PATH_MAX = 4096 };
-enum { P2PI_GUESSED, P2PI_YES, P2PI_NO };            /* options header and index */
-enum { P2PI_DECIMAL_POINT = 1, P2PI_DECIMAL_COMMA }; /* option decimal; 0: auto */
+enum { P2PI_GUESSED, P2PI_YES, P2PI_NO }; /* options header and index */
 
 /** The options that describe the file of one site, and not the meaning of its columns. */
-#define P2PI_READING_OPTIONS "na|delimiter|decimal|encoding|arrays"
+#define P2PI_READING_OPTIONS "na|delimiter|rows|decimal|encoding|arrays"
 
 /** Options common to all tabular formats. List items are separated by '/'. */
 typedef struct {
     p2p_text label, use, skip, text, na, arrays, encoding;
     p2p_text weight, offset, exposure, trials, reference, site;
-    int64_t scale, missing, index, delimiter, decimal, header;
+    int64_t scale, missing, index, delimiter, decimal, header, rows;
 } p2pi_table_param;
 
 #define P2PI_TABLE_OPTION(key, type, value, choices, help)                                                           \
@@ -54,33 +54,31 @@ typedef struct {
     bool may_grow;       /* a logger may be writing the file, so a last line without a line end is ignored */
 } p2pi_input;
 
-/** One row of a tabular file. Cell k is texts[k], or numbers[k] if texts[k] is NULL. */
-typedef struct {
-    size_t count;
-    const char *const *texts;
-    const double *numbers;
-} p2pi_cells;
-
-/** An error ends the reading. The format puts the place in front of the message of P2P_EPARSE. */
-typedef p2p_status p2pi_visit_cells(void *user, const p2pi_cells *row);
-/** Status of a visitor that needs no more rows. */
-#define P2PI_ENOUGH P2P_ENOSPC
-
 /** An open tabular file. */
 typedef struct {
     const p2pi_input *input;
     p2pi_arena *arena;
     p2pi_guesses *guesses;
+    p2pi_word_index expected; /* names that the options, the configuration or the model ask for */
 
     /* set by the format */
     size_t width;         /* cells of each row */
     const char **names;   /* of the columns; NULL: there is no header */
     bool names_are_cells; /* the names look like a data row, so they must not leave the site */
     size_t label;         /* column that the structure of the file suggests as label, from 1; 0: none */
-    char delimiter;       /* 0: the file is binary */
+    p2pi_sheet *sheet;    /* NULL: the file is binary */
     const char *dialect;  /* for the summary, such as "comma" */
     void *state;
+
+    p2pi_word_index by_name; /* of `names`; set by the caller of the format */
 } p2pi_grid;
+
+/** The number format of column k, or NULL if it has none. */
+static inline const p2pi_number_format *
+p2pi_grid_format(const p2pi_grid *grid, size_t k)
+{
+    return grid->sheet != NULL && k < grid->sheet->width ? &grid->sheet->formats[k] : NULL;
+}
 
 /** Errors: P2P_EIO, P2P_EPARSE (with the file and the line or row), P2P_EINVAL, P2P_ENOMEM, those of the visitor. */
 typedef struct {

@@ -4,15 +4,12 @@
 
 #include "tables/data/formats/data_format.h"
 
-/** Receives a line without LF, CRLF or byte-order mark, and may change it. P2P_EPARSE gets "FILE:LINE: " in front. */
-typedef p2p_status p2pi_visit_line(void *user, char *line);
-
 /**
  * Visit a file or, if there is none of that name, its parts: NAME.svm.gz stands for NAME.1of4.svm.gz ...
  * NAME.4of4.svm.gz.
  *
  * @param suffixes the format's, ends with NULL; without one the parts of "NAME" have any of them.
- * @return P2P_OK; P2P_EIO (also damaged compression); P2P_EPARSE (a NUL byte); P2P_ENOMEM; the visitor's error.
+ * @return P2P_OK; P2P_EIO (also damaged compression); P2P_ECANCELED; an error of p2pi_text_lines.
  */
 p2p_status p2pi_lines_read(const p2pi_input *input, const char *const *suffixes, p2pi_visit_line *visit, void *user);
 

@@ -2,7 +2,9 @@
  * Presents NumPy arrays as tabular data. The arrays of a .npz file are placed side by side, and each field of a
  * structured array becomes a column.
  */
+#include "core/base/delimited/fields.h"
 #include "core/base/fail.h"
+#include "core/base/token.h"
 #include "tables/data/formats/npy_arrays.h"
 #include "tables/data/passes.h"
 
@@ -44,6 +46,9 @@ count_array_columns(p2pi_grid *grid, const p2pi_stored_array *first)
                 "%s: array \"%s\" has %zu rows: expected %zu, as \"%s\"; npz:arrays=NAME/NAME:FILE selects arrays",
                 grid->input->path, a->name, a->shape.rows, first->shape.rows, first->name);
         grid->width += width_of(a);
+        if (width_of(a) > P2PI_WIDTH_MAX || grid->width > P2PI_WIDTH_MAX)
+            return p2p_fail(P2P_EPARSE, "%s: too many columns: expected at most %d", grid->input->path,
+                            P2PI_WIDTH_MAX);
         if (width_of(a) == 1)
             grid->label = ++vectors == 1 ? grid->width : 0;
     }
@@ -128,10 +133,13 @@ convert_row(const p2pi_grid *grid, size_t j)
     for (size_t k = 0; k < grid->width; k++) {
         const array_column *c = &self->columns[k];
 
-        if (c->text != NULL)
-            p2pi_npy_text(c->field, c->first + j * c->stride, c->text);
-        else
+        if (c->text == NULL) {
             self->numbers[k] = p2pi_npy_number(c->field, c->first + j * c->stride);
+            continue;
+        }
+        p2pi_npy_text(c->field, c->first + j * c->stride, c->text);
+        if (!p2pi_token_real(c->text, &self->numbers[k]))
+            self->numbers[k] = NAN;
     }
 }
 
@@ -149,7 +157,7 @@ read_arrays(const p2pi_grid *grid, p2pi_visit_cells *visit, void *user)
         else
             convert_row(grid, j);
         if (j % ROWS_PER_PROGRESS_REPORT == 0)
-            p2pi_pass_advance((double)j / (double)self->arrays->shape.rows);
+            P2P_TRY(p2pi_pass_advance((double)j / (double)self->arrays->shape.rows));
         st = visit(user, &(p2pi_cells){ grid->width, self->texts, self->numbers });
     }
     return st == P2P_EPARSE ? p2pi_fail_context(st, "%s", grid->input->path) : st;

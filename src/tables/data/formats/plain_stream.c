@@ -20,9 +20,8 @@ p2pi_byte_stream_require_gzip(const char *path)
 }
 
 p2p_status
-p2pi_byte_stream_open(p2pi_byte_stream *out, const char *file, const char *path, size_t chunk)
+p2pi_byte_stream_open(p2pi_byte_stream *out, const char *file, const char *path)
 {
-    (void)chunk;
     *out = (p2pi_byte_stream){ path, fopen(file, "rbe") };
     return out->file != NULL ? P2P_OK : unreadable(out);
 }

@@ -1,26 +1,25 @@
 /* Parses the text of a cell as a number, a missing value or a word (cells.h). */
 #include "tables/data/table/cells.h"
 
-#include "core/base/text.h"
+#include "core/base/delimited/spelled_number.h"
 #include "core/base/token.h"
-#include "core/base/utf8.h"
 
 #include <float.h>
 #include <math.h>
 #include <string.h>
+#include <strings.h>
 
-p2pi_number_form
+bool
 p2pi_cell_number(const char *text, double *value)
 {
-    const char *comma;
-    char copy[64];
+    p2pi_spelled_number number;
 
     if (p2pi_token_real(text, value))
-        return P2PI_PLAIN_NUMBER;
-    if ((comma = strchr(text, ',')) == NULL || comma[1] == '\0' || strlen(text) >= sizeof copy)
-        return P2PI_NO_NUMBER;
-    strcpy(copy, text)[comma - text] = '.';
-    return p2pi_token_real(copy, value) ? P2PI_COMMA_NUMBER : P2PI_NO_NUMBER;
+        return true;
+    if (strchr(text, ',') == NULL || !p2pi_spelled_number_read(text, &number))
+        return false;
+    *value = number.value;
+    return number.unit[0] == '\0';
 }
 
 bool
@@ -40,7 +39,7 @@ read_code(p2pi_span word, double *code)
     if (word.len >= sizeof copy)
         return false;
     memcpy(copy, word.at, word.len);
-    return p2pi_cell_number(copy, code) != P2PI_NO_NUMBER;
+    return p2pi_cell_number(copy, code);
 }
 
 /* pandas writes the code -999 as -999.0 in a column of floats. */
@@ -68,8 +67,8 @@ const char *const p2pi_usual_missing[] = {
     "NA", "NaN", "nan", "?", "N/A", "n/a", "#N/A", "<NA>", "NULL", "null", NULL
 };
 
-bool
-p2pi_cell_is_missing(const char *text, const char *words)
+static bool
+is_listed(const char *text, const char *words)
 {
     for (const char *const *usual = p2pi_usual_missing; words[0] == '\0' && *usual != NULL; usual++)
         if (text[0] == **usual && strcmp(text, *usual) == 0)
@@ -77,29 +76,34 @@ p2pi_cell_is_missing(const char *text, const char *words)
     for (p2pi_span list = p2pi_span_of(words), word; p2pi_next_word(&list, &word);)
         if (p2pi_span_is(word, text) || is_same_number(word, text))
             return true;
-    return text[strspn(text, " ")] == '\0';
+    return text[0] == '\0';
+}
+
+/* Only a text with a blank or a wide character at one of its ends can have spaces there. */
+bool
+p2pi_cell_is_missing(const char *text, const char *words)
+{
+    char word[P2PI_WORD];
+
+    if (is_listed(text, words))
+        return true;
+    if ((signed char)text[0] > ' ' && (signed char)text[strlen(text) - 1] > ' ')
+        return false;
+    return p2pi_word_clean(word, text) && is_listed(word, words);
 }
 
 bool
-p2pi_cell_word(char word[P2PI_WORD], const char *text, bool *latin)
+p2pi_cell_is_marker(const char *text)
 {
-    size_t len = 0;
+    /* "n.d." is not among them, because "not detected" means a small value, and not a missing one. */
+    static const char *const markers[] = { ".",         "-",        "--",          "na",           "n.a.",
+                                           "nan",       "null",     "missing",     "unknown",      "not available",
+                                           "not known", "no data",  "k.a.",        "keine angabe", "unbekannt",
+                                           "inconnu",   "manquant", "desconocido", "sin datos",    "onbekend",
+                                           "\u2013",    "\u2014" };
 
-    for (size_t step; *text != '\0' && len + 4 < P2PI_WORD; text += step) {
-        uint32_t code;
-
-        if ((step = p2pi_utf8_read(text, &code)) == 0) {
-            code = (uint8_t)*text;
-            step = 1;
-            *latin = true;
-        }
-        if (code != ' ' && !p2pi_code_is_control(code))
-            len += p2pi_utf8_write(word + len, code);
-        else if (len > 0)
-            word[len++] = ' ';
-    }
-    while (len > 0 && word[len - 1] == ' ')
-        len--;
-    word[len] = '\0';
-    return *text == '\0';
+    for (size_t i = 0; i < sizeof markers / sizeof *markers; i++)
+        if ((text[0] | 0x20) == (markers[i][0] | 0x20) && strcasecmp(text, markers[i]) == 0)
+            return true;
+    return false;
 }

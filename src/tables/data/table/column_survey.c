@@ -25,17 +25,20 @@ p2pi_facts_add(p2pi_column_facts *c, double value, size_t row)
 }
 
 static p2p_status
-add_word(p2pi_column_facts *c, const char *text)
+add_word(p2pi_column_facts *c, const char *text, bool keeps_case)
 {
     char word[P2PI_WORD];
-    size_t number;
-    bool latin;
+    size_t number = p2pi_levels_find(&c->levels, text);
 
     c->words++;
-    c->has_long_text |= !p2pi_cell_word(word, text, &latin);
-    if (c->levels.count > P2PI_SURVEY_DISTINCT && p2pi_levels_find(&c->levels, word) == SIZE_MAX)
+    if (number != P2PI_NO_WORD) {
+        p2pi_levels_at(&c->levels, number)->added++;
         return P2P_OK;
-    return p2pi_levels_add(&c->levels, word, &number);
+    }
+    if (c->levels.count > P2PI_LEVELS_MAX)
+        return P2P_OK;
+    c->has_long_text |= !p2pi_word_clean(word, text);
+    return p2pi_levels_add(&c->levels, word, keeps_case, &number);
 }
 
 /*
@@ -55,13 +58,12 @@ add_row(void *user, const p2pi_cells *row)
     }
     for (size_t i = roles->used[0] == P2PI_NO_COLUMN; i < roles->count; i++) {
         const size_t k = roles->used[i];
-        double value = row->texts[k] == NULL ? row->numbers[k] : 0;
 
         if (p2pi_table_is_missing(&self->table, row, k))
             continue;
-        if (row->texts[k] == NULL || p2pi_cell_number(row->texts[k], &value) != P2PI_NO_NUMBER)
-            p2pi_facts_add(&self->columns[i], value, self->rows + self->unlabelled);
-        else if (add_word(&self->columns[i], row->texts[k]) != P2P_OK)
+        if (!isnan(row->numbers[k]))
+            p2pi_facts_add(&self->columns[i], row->numbers[k], self->rows + self->unlabelled);
+        else if (add_word(&self->columns[i], row->texts[k], roles->types[k] == P2PI_CATEGORIES) != P2P_OK)
             return P2P_ENOMEM;
     }
     return ++self->rows == self->most ? P2PI_ENOUGH : P2P_OK;
@@ -74,7 +76,11 @@ read_facts(p2pi_survey *self)
 
     if ((self->columns = p2pi_arena_array(table->grid.arena, table->roles.count, sizeof *self->columns)) == NULL)
         return P2P_ENOMEM;
-    return table->format->read_cells(&table->grid, add_row, self);
+    const p2p_status st = table->format->read_cells(&table->grid, add_row, self);
+
+    for (size_t i = 0; i < table->roles.count; i++)
+        p2pi_levels_sort(&self->columns[i].levels);
+    return st;
 }
 
 p2p_status

@@ -7,7 +7,7 @@
 
 #include <stdbool.h>
 
-/** Distinct numbers and distinct words are each counted up to one more than this. */
+/** Distinct numbers are counted up to one more than this, and distinct words up to one more than P2PI_LEVELS_MAX. */
 enum { P2PI_SURVEY_DISTINCT = 100 };
 
 typedef struct {

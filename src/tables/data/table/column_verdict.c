@@ -1,10 +1,14 @@
 /* Decides how a column is used, from a "survey" that counts the kinds of value in it (column_verdict.h). */
 #include "tables/data/table/column_verdict.h"
 
+#include "tables/data/table/cells.h"
+
 #include <p2popt/internal/table.h>
 #include <string.h>
 
 enum { FEW = 10, MANY = 30, FIRST_YEAR = 1500, LAST_YEAR = 2200 };
+/* Rows per level, on average, in a column with more than P2PI_SURVEY_DISTINCT levels. The limit is a choice. */
+enum { WELL_FILLED = 5 };
 enum { PHRASE_LETTERS = 48 };    /* only this many letters at the end of a name are examined */
 enum { LONG_INTEGER = 1000000 }; /* a telephone number has at least seven digits */
 enum { SAMPLE = 1000, SAMPLE_WIDTH = 1025 /* wider data sets have no coefficient table */ };
@@ -45,15 +49,8 @@ is_among(const char *text, const char *const *words)
 bool
 p2pi_column_has_markers(const p2pi_column_facts *c)
 {
-    /* "n.d." is not among them, because "not detected" means a small value, and not a missing one. */
-    static const char *const markers[] = { ".",         "-",        "--",          "na",           "n.a.",
-                                           "nan",       "null",     "missing",     "unknown",      "not available",
-                                           "not known", "no data",  "k.a.",        "keine angabe", "unbekannt",
-                                           "inconnu",   "manquant", "desconocido", "sin datos",    "onbekend",
-                                           NULL };
-
     for (size_t k = 0; k < c->levels.count; k++)
-        if (!is_among(c->levels.sorted[k].word, markers))
+        if (!p2pi_cell_is_marker(c->levels.sorted[k].word))
             return false;
     return c->words > 0;
 }
@@ -216,18 +213,48 @@ p2p_column_is_identifier(const char *name, const double *values, size_t count)
     return is_identifier(name, &facts, count);
 }
 
+/* Returns true for 2025-01-31 or 31.1.25, also with a time. New rows have new dates, for which a level is no use. */
+static bool
+is_date(const char *word)
+{
+    for (int part = 0; part < 2; part++) {
+        const size_t digits = strspn(word, "0123456789");
+
+        if (digits == 0 || digits > 4 || word[digits] == '\0' || strchr("-/.", word[digits]) == NULL)
+            return false;
+        word += digits + 1;
+    }
+    return *word >= '0' && *word <= '9';
+}
+
 /* A level needs more than two rows on average, or the model only memorises the rows. */
 static bool
 is_free_text(const p2pi_column_facts *c)
 {
-    const size_t distinct = p2pi_facts_distinct(c);
+    const size_t distinct = p2pi_facts_distinct(c), cells = c->numbers + c->words;
 
-    return c->has_long_text || distinct > P2PI_SURVEY_DISTINCT ||
-           (distinct > 3 && 2 * distinct >= c->numbers + c->words);
+    if (c->has_long_text || distinct > P2PI_LEVELS_MAX || c->distinct_numbers > P2PI_SURVEY_DISTINCT)
+        return true;
+    if (distinct > P2PI_SURVEY_DISTINCT)
+        return WELL_FILLED * distinct > cells || is_date(c->levels.sorted[c->levels.count / 2].word);
+    return distinct > 3 && 2 * distinct >= cells;
+}
+
+/* A column that is mostly numbers must neither become categories nor be left out, unless it has few values, as codes do. */
+static bool
+is_spoiled(const p2pi_column_facts *c)
+{
+    const p2pi_quantities q = p2pi_levels_quantities(&c->levels);
+    const double quantities = (double)c->words * (double)q.quantities / (double)q.cells; /* q may cover a sample */
+    const bool is_mostly_numbers = 2 * ((double)c->numbers + quantities) > (double)(c->numbers + c->words);
+
+    if (c->distinct_numbers > FEW && c->levels.count <= FEW && c->words < c->numbers)
+        return true;
+    return is_mostly_numbers && (q.are_varied || is_free_text(c));
 }
 
 /* is_mark: a text column with empty cells is informative even if it has only one word, like a tick box. SPOILED means
- * a numeric column with a few stray words, and CODES any other mixture of words and numbers that is not free text. */
+ * a numeric column with stray words or several formats, and CODES any other mixture of words and numbers that is not free text. */
 p2pi_column_quality
 p2pi_column_verdict(const p2pi_survey *survey, size_t i)
 {
@@ -248,7 +275,7 @@ p2pi_column_verdict(const p2pi_survey *survey, size_t i)
         return P2PI_COLUMN_IDENTIFIER;
     if (c->words == 0)
         return P2PI_COLUMN_PLAIN;
-    if (c->distinct_numbers > FEW && c->levels.count <= FEW && c->words < c->numbers)
+    if (is_spoiled(c))
         return P2PI_COLUMN_SPOILED;
     if (is_free_text(c))
         return P2PI_COLUMN_FREE_TEXT;
@@ -283,22 +310,43 @@ identifies_rows(const p2pi_survey *survey, size_t i)
     return (distinct >= MANY && !is_classification(survey, i)) || (distinct >= FEW && distinct == survey->rows);
 }
 
-/* Finds the first feature column that seems to identify the rows. Errors in the file are left for the scan to
- * report. */
-p2p_status
-p2pi_table_find_identifier(const p2pi_table *table, p2pi_title *out)
+/* The levels of such a column may be people with several rows each. */
+static bool
+may_name_people(const p2pi_survey *survey, size_t i)
 {
-    const bool is_confirmed = table->grid.input->param.use.s[0] != '\0' || table->grid.input->columns != NULL;
-    p2pi_survey survey;
-    p2p_status st;
+    return survey->columns[i].levels.count > P2PI_SURVEY_DISTINCT && !is_classification(survey, i) &&
+           survey->table.roles.types[survey->table.roles.used[i]] != P2PI_CATEGORIES;
+}
 
-    *out = (p2pi_title){ "" };
-    if (table->for_schema || is_confirmed || table->roles.count > SAMPLE_WIDTH)
-        return P2P_OK;
-    st = p2pi_survey_sample(&survey, table, SAMPLE);
-    for (size_t i = 1; st == P2P_OK && i < table->roles.count && out->s[0] == '\0'; i++)
-        if (identifies_rows(&survey, i))
-            *out = p2pi_survey_title(&survey, i);
+/* Errors in the file are left for the scan to report. *needs_more: further rows could fill the levels. */
+static p2p_status
+find_in_sample(const p2pi_table *table, size_t rows, p2pi_identifiers *out, bool *needs_more)
+{
+    p2pi_survey survey;
+    const p2p_status st = p2pi_survey_sample(&survey, table, rows);
+
+    *out = (p2pi_identifiers){ .of_rows = { "" } };
+    for (size_t i = table->roles.count; st == P2P_OK && i-- > 1;) {
+        if (identifies_rows(&survey, i)) {
+            out->of_rows = p2pi_survey_title(&survey, i);
+            *needs_more = survey.rows == rows && p2pi_column_verdict(&survey, i) == P2PI_COLUMN_FREE_TEXT;
+        }
+        if (may_name_people(&survey, i))
+            out->of_people = p2pi_survey_title(&survey, i);
+    }
     p2pi_survey_close(&survey);
     return st == P2P_ENOMEM ? st : P2P_OK;
+}
+
+p2p_status
+p2pi_table_find_identifiers(const p2pi_table *table, p2pi_identifiers *out)
+{
+    const bool is_confirmed = table->grid.input->param.use.s[0] != '\0' || table->grid.input->columns != NULL;
+    bool needs_more = false;
+
+    *out = (p2pi_identifiers){ .of_rows = { "" } };
+    if (table->for_schema || is_confirmed || table->roles.count > SAMPLE_WIDTH)
+        return P2P_OK;
+    P2P_TRY(find_in_sample(table, SAMPLE, out, &needs_more));
+    return needs_more ? find_in_sample(table, SIZE_MAX, out, &needs_more) : P2P_OK;
 }

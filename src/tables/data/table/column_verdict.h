@@ -18,10 +18,8 @@ typedef enum {
 /** For column i of the survey. Column 0, the label, is never an identifier. */
 p2pi_column_quality p2pi_column_verdict(const p2pi_survey *survey, size_t i);
 
-/**
- * Find an identifier or free text among the features, unless an option confirms it. "": there is none. P2P_ENOMEM.
- */
-p2p_status p2pi_table_find_identifier(const p2pi_table *table, p2pi_title *out);
+/** Find them among the features, unless an option or the configuration confirms those. P2P_ENOMEM. */
+p2p_status p2pi_table_find_identifiers(const p2pi_table *table, p2pi_identifiers *out);
 
 /**
  * Returns true if the categories of a column seem to identify people, whatever the options say. `name` is NULL if

@@ -4,6 +4,7 @@
  */
 #include "tables/data/table/site_column.h"
 
+#include <math.h>
 #include <string.h>
 
 typedef struct {
@@ -11,18 +12,19 @@ typedef struct {
     const p2pi_format *format;
     p2pi_grid grid; /* of the file */
     const char **texts;
+    double *numbers;
     p2pi_visit_cells *visit;
     void *user;
 } site_column;
 
-/* A cell with a text needs no number, so the numbers stay as they are. */
 static p2p_status
 widen_row(void *user, const p2pi_cells *row)
 {
     const site_column *self = user;
 
     memcpy(self->texts, row->texts, self->grid.width * sizeof *self->texts);
-    return self->visit(self->user, &(p2pi_cells){ self->grid.width + 1, self->texts, row->numbers });
+    memcpy(self->numbers, row->numbers, self->grid.width * sizeof *self->numbers);
+    return self->visit(self->user, &(p2pi_cells){ self->grid.width + 1, self->texts, self->numbers });
 }
 
 static p2p_status
@@ -62,18 +64,20 @@ p2pi_site_column_add(const p2pi_format **format, p2pi_grid *grid, const char *na
     site_column *self = p2pi_arena_take(grid->arena, sizeof *self);
     const char **names = p2pi_arena_array(grid->arena, grid->width + 1, sizeof *names);
     const char **texts = p2pi_arena_array(grid->arena, grid->width + 1, sizeof *texts);
+    double *numbers = p2pi_arena_array(grid->arena, grid->width + 1, sizeof *numbers);
     const char *copy = p2pi_arena_text(grid->arena, name);
 
     P2P_TRY(p2pi_arena_status(grid->arena));
     P2P_TRY(check_names(grid, name));
-    *self = (site_column){ .wider = **format, .format = *format, .grid = *grid, .texts = texts };
+    *self = (site_column){ .wider = **format, .format = *format, .grid = *grid, .texts = texts, .numbers = numbers };
     self->wider.read_cells = read_cells;
     self->wider.close = close_file;
     memcpy(names, grid->names, grid->width * sizeof *names);
     names[grid->width] = "site";
+    numbers[grid->width] = NAN;
     texts[grid->width++] = copy;
     grid->names = names;
     grid->state = self;
     *format = &self->wider;
-    return P2P_OK;
+    return p2pi_word_index_add(&grid->by_name, "site");
 }

@@ -1,10 +1,11 @@
 /* Converts the cells of a tabular file to records of numbers, levels and missing values (table_rows.h). */
 #include "tables/data/table/table_rows.h"
 
+#include "core/base/decimal.h"
 #include "core/base/fail.h"
 #include "core/base/text.h"
-#include "core/base/token.h"
 #include "tables/data/table/cells.h"
+#include "tables/data/table/column_names.h"
 #include "tables/data/table/site_column.h"
 
 #include <math.h>
@@ -32,30 +33,12 @@ at_cell(const p2pi_table *self, size_t k, p2p_status st)
 bool
 p2pi_table_is_missing(const p2pi_table *self, const p2pi_cells *row, size_t k)
 {
-    return row->texts[k] != NULL ? p2pi_cell_is_missing(row->texts[k], self->grid.input->param.na.s)
-                                 : p2pi_number_is_missing(row->numbers[k], self->grid.input->param.na.s);
-}
+    const char *words = self->grid.input->param.na.s;
 
-/* Rejects a mixture of decimal points and commas, since one of them must then separate thousands. c->point and
- * c->comma are the first rows with each mark. A comma is certainly decimal unless the number looks like 1,234. */
-static p2p_status
-check_mark(p2pi_table *self, const char *text, p2pi_number_form form)
-{
-    const int64_t option = self->grid.input->param.decimal;
-    p2pi_table_counts *c = &self->counts;
-
-    if (form == P2PI_COMMA_NUMBER) {
-        c->comma = c->comma > 0 ? c->comma : c->rows;
-        c->sure_comma |= strlen(strchr(text, ',')) != 4 || text[*text == '-'] == '0';
-    } else if (c->point == 0 && strchr(text, '.') != NULL)
-        c->point = c->rows;
-    else
-        return P2P_OK;
-    if ((c->point == 0 && option != P2PI_DECIMAL_POINT) || (c->comma == 0 && option != P2PI_DECIMAL_COMMA))
-        return P2P_OK;
-    return p2p_fail(P2P_EPARSE, "\"%.40s\": expected a decimal %s as %s, and no thousands separator", text,
-                    form == P2PI_COMMA_NUMBER ? "point" : "comma",
-                    option != P2PI_GUESSED ? "in the decimal option" : "in the preceding numbers");
+    if (words[0] == '\0' && !isnan(row->numbers[k]))
+        return false;
+    return row->texts[k] != NULL ? p2pi_cell_is_missing(row->texts[k], words)
+                                 : p2pi_number_is_missing(row->numbers[k], words);
 }
 
 /* pandas writes the code 3 as 3.0 if its column has a missing value. Both must be the same level. */
@@ -68,26 +51,40 @@ shorten_integer(char *word)
         *end = '\0';
 }
 
+/*
+ * A model's levels are matched later (feature_map.c), and those of an older model may differ only in their spaces, so
+ * new rows keep their spelling. The option `text` confirms that case matters, except in the names of sites.
+ */
 static p2p_status
 read_level(p2pi_table *self, const p2pi_cells *row, size_t k, double *value)
 {
+    const bool keeps_case = self->for_schema || (self->roles.types[k] == P2PI_CATEGORIES && k != self->roles.site);
+    const char *text = row->texts[k];
+    p2pi_levels *levels = &self->levels[k];
     char word[P2PI_WORD];
     size_t number;
 
-    if (row->texts[k] == NULL)
+    if (text != NULL && (number = p2pi_levels_find(levels, text)) != P2PI_NO_WORD) {
+        p2pi_levels_at(levels, number)->added++;
+        *value = (double)number;
+        return P2P_OK;
+    }
+    if (text == NULL)
         p2pi_print(word, sizeof word, "%.15g", row->numbers[k]);
-    else if (!p2pi_cell_word(word, row->texts[k], &self->latin))
+    else if (!(self->for_schema ? p2pi_word_copy : p2pi_word_clean)(word, text))
         return p2p_fail(P2P_EPARSE,
                         "\"%.40s...\": expected a category of at most 250 bytes; skip=COLUMN leaves the column out",
                         word);
     shorten_integer(word);
-    P2P_TRY(p2pi_levels_add(&self->levels[k], word, &number));
+    P2P_TRY(p2pi_levels_add(levels, word, keeps_case, &number));
     *value = (double)number;
-    if (number >= P2PI_LEVELS_MAX && k != self->roles.site && !self->for_schema)
+    if (k == self->roles.site || self->for_schema)
+        return P2P_OK;
+    if (number >= P2PI_LEVELS_MAX)
         return p2p_fail(P2P_EPARSE,
                         "\"%.40s\": expected at most %d different texts; skip=COLUMN leaves the column out", word,
                         P2PI_LEVELS_MAX);
-    return P2P_OK;
+    return p2pi_levels_check_case(levels);
 }
 
 /* One typing error must not turn a column of numbers into categories. */
@@ -105,7 +102,7 @@ refuse_mixture(const p2pi_table *self, size_t k, const char *text)
         return p2p_fail(P2P_EPARSE, "\"%.40s\": expected text, as the configuration specifies%s",
                         text != NULL ? text : "a number", advice);
     return p2p_fail(P2P_EPARSE, "\"%.40s\": expected text, like \"%.40s\" above%s%s", text,
-                    self->levels[k].sorted[0].word, advice,
+                    p2pi_levels_at(&self->levels[k], 0)->word, advice,
                     self->grid.names == NULL ? ", header=yes reads the first line as names" : "");
 }
 
@@ -114,21 +111,21 @@ read_cell(p2pi_table *self, const p2pi_cells *row, size_t k, double *value)
 {
     const char *text = row->texts[k];
     p2pi_column_type *type = &self->roles.types[k];
-    const p2pi_number_form form = text != NULL ? p2pi_cell_number(text, value) : P2PI_NO_NUMBER;
-    const p2pi_column_type found = form != P2PI_NO_NUMBER || text == NULL ? P2PI_NUMBERS : P2PI_WORDS;
+    const bool is_number = text == NULL || !isnan(row->numbers[k]);
+    const p2pi_column_type found = is_number ? P2PI_NUMBERS : P2PI_WORDS;
 
-    if ((form == P2PI_NO_NUMBER || self->grid.input->param.na.s[0] != '\0') && p2pi_table_is_missing(self, row, k)) {
-        *value = NAN;
+    *value = NAN;
+    if (p2pi_table_is_missing(self, row, k))
         return P2P_OK;
-    }
     if (*type == P2PI_UNTYPED)
         *type = found;
-    if (*type != found && *type != P2PI_CATEGORIES)
+    /* At another site, the column of 2WD and 4WD may also have FWD. */
+    const bool may_be_word = *type == P2PI_WORDS && p2pi_table_unit(self, k)[0] != '\0';
+
+    if (*type != found && *type != P2PI_CATEGORIES && !may_be_word)
         return refuse_mixture(self, k, text);
     if (*type != P2PI_NUMBERS)
         return read_level(self, row, k, value);
-    if (text != NULL)
-        return check_mark(self, text, form);
     return isfinite(*value = row->numbers[k]) ? P2P_OK : p2p_fail(P2P_EPARSE, "expected a finite number");
 }
 
@@ -155,11 +152,7 @@ is_dropped(const p2pi_table *self, const p2pi_cells *row)
 static bool
 is_zero(const p2pi_cells *row, size_t k)
 {
-    double value;
-
-    if (k == P2PI_NO_COLUMN)
-        return false;
-    return row->texts[k] == NULL ? row->numbers[k] == 0 : p2pi_cell_number(row->texts[k], &value) && value == 0;
+    return k != P2PI_NO_COLUMN && row->numbers[k] == 0;
 }
 
 /* A row with weight 0 or no trials does not affect the loss, so it must not count towards a site's privacy limits or
@@ -197,36 +190,12 @@ read_value(p2pi_table *self, const p2pi_cells *row, size_t k, double *value)
     return at_cell(self, k, st);
 }
 
-/* Fast path: returns true for an ordinary number, which reveals nothing new about the file. */
+/* Fast path: returns true for an ordinary number. */
 static inline bool
 read_usual(const p2pi_table *self, const p2pi_cells *row, size_t k, double *value)
 {
-    const char *text = row->texts[k];
-
-    if (self->roles.types[k] != P2PI_NUMBERS || self->grid.input->param.na.s[0] != '\0')
-        return false;
-    if (text != NULL)
-        return p2pi_token_real(text, value) && (self->counts.point > 0 || strchr(text, '.') == NULL);
     *value = row->numbers[k];
-    return isfinite(*value);
-}
-
-/*
- * Where semicolons are usual, 1.200 often means 1200. One number such as 1.25 or 0.125 excludes that for its column.
- */
-static void
-classify_points(p2pi_table *self, const p2pi_cells *row)
-{
-    for (size_t i = 0; i < self->roles.count; i++) {
-        const size_t k = self->roles.used[i];
-        const char *digits, *point;
-
-        if (isnan(self->values[i]) || self->roles.types[k] != P2PI_NUMBERS || self->points[k] == P2PI_SURE_POINTS)
-            continue;
-        digits = row->texts[k] + strspn(row->texts[k], "+-");
-        if ((point = strchr(digits, '.')) != NULL)
-            self->points[k] = strlen(point) == 4 && *digits != '0' ? P2PI_MAYBE_THOUSANDS : P2PI_SURE_POINTS;
-    }
+    return self->roles.types[k] == P2PI_NUMBERS && self->grid.input->param.na.s[0] == '\0' && isfinite(*value);
 }
 
 static p2p_status
@@ -289,8 +258,6 @@ read_row(void *user, const p2pi_cells *row)
         P2P_TRY(read_site(self, row, &site));
     if (roles->has_auxiliary)
         P2P_TRY(read_auxiliary(self, row, auxiliary));
-    if (self->grid.delimiter == ';' && self->counts.point > 0 && self->grid.input->param.decimal == P2PI_GUESSED)
-        classify_points(self, row);
     return pass->visit(pass->user, &(p2pi_record){ .label = values[0],
                                                    .count = roles->count - 1,
                                                    .columns = NULL,
@@ -355,6 +322,46 @@ read_scanned_row(void *user, const p2pi_cells *row)
     return self->counts.rows == self->scanned_rows ? P2PI_ENOUGH : P2P_OK;
 }
 
+const char *
+p2pi_table_unit(const p2pi_table *self, size_t k)
+{
+    const p2pi_number_format *format = p2pi_grid_format(&self->grid, k);
+
+    return format != NULL ? format->unit : "";
+}
+
+p2p_status
+p2pi_table_check_numbers(const p2pi_table *self, size_t k)
+{
+    const p2pi_number_format *format = p2pi_grid_format(&self->grid, k);
+
+    if (format == NULL || format->problem == NULL)
+        return P2P_OK;
+    return p2p_fail(P2P_EPARSE, "%s: expected %s", format->problem,
+                    format->decimal == 0 ? "the decimal mark, as in csv:decimal=point:FILE or csv:decimal=comma:FILE"
+                                         : "one decimal mark in a column");
+}
+
+/* Amounts in different units, or with a stray word among them, must not become categories unless an option says so. */
+static p2p_status
+finish_column(p2pi_table *self, size_t k)
+{
+    p2pi_levels_sort(&self->levels[k]);
+    if (self->roles.types[k] == P2PI_NUMBERS)
+        return p2pi_table_check_numbers(self, k);
+    if (self->roles.types[k] != P2PI_WORDS || self->extremes == NULL)
+        return P2P_OK;
+    const p2pi_quantities q = p2pi_levels_quantities(&self->levels[k]);
+
+    if (!q.are_varied || 2 * q.quantities <= q.cells || q.odd == NULL)
+        return P2P_OK;
+    return p2p_fail(
+        P2P_EPARSE,
+        "%s: column %s has numbers such as \"%.40s\", but also \"%.40s\": expected one format; text=COLUMN "
+        "reads all values as categories, na=WORD reads a word as missing",
+        self->grid.input->path, p2pi_column_title(&self->grid, k).s, q.example, q.odd);
+}
+
 p2p_status
 p2pi_table_read(p2pi_table *self, p2pi_visit_row *visit, void *user)
 {
@@ -367,12 +374,9 @@ p2pi_table_read(p2pi_table *self, p2pi_visit_row *visit, void *user)
     if (st != P2P_OK && !(st == P2PI_ENOUGH && c->rows == self->scanned_rows && c->rows > 0))
         return st;
     self->scanned_rows = c->rows;
-    if (c->comma > 0 && !c->sure_comma && self->grid.delimiter == ',' && input->param.decimal == P2PI_GUESSED)
-        return p2p_fail(
-            P2P_EPARSE,
-            "%s: row %zu: a comma may be a thousands separator: expected numbers without it, or decimal=comma",
-            input->path, c->comma);
-    if (c->dropped == c->rows)
+    for (size_t k = 0; k < self->grid.width; k++)
+        P2P_TRY(finish_column(self, k));
+    if (c->dropped == c->rows && c->rows > 0)
         return p2p_fail(P2P_EPARSE, "%s: all %zu rows are dropped because of missing values: expected a complete row",
                         input->path, c->rows);
     warn_of_codes(self);
@@ -380,43 +384,6 @@ p2pi_table_read(p2pi_table *self, p2pi_visit_row *visit, void *user)
 }
 
 /* ---- the file */
-
-/* The second column "a" becomes "a.1", as in pandas. Columns without a name are usually left out. */
-static p2p_status
-make_distinct(const p2pi_grid *grid, size_t k, char name[P2PI_WORD], p2pi_levels *seen)
-{
-    const size_t len = strlen(name);
-    size_t copies = 0, number;
-
-    if (len == 0 && grid->input->param.index != P2PI_NO)
-        return P2P_OK;
-    while (p2pi_levels_find(seen, name) != SIZE_MAX)
-        if (snprintf(name + len, P2PI_WORD - len, ".%zu", ++copies) >= (int)(P2PI_WORD - len))
-            return p2p_fail(P2P_EPARSE, "%s: column %zu: expected a name of at most 240 bytes", grid->input->path,
-                            k + 1);
-    if (copies == 1)
-        p2pi_guess(grid->guesses, "column %zu has a duplicate name and is renamed \"%.64s\"", k + 1, name);
-    return p2pi_levels_add(seen, name, &number);
-}
-
-/* Names go into messages and JSON files. A name that is too long is cut. */
-static p2p_status
-clean_names(p2pi_table *self)
-{
-    const p2pi_grid *grid = &self->grid;
-    p2pi_levels seen = { 0 };
-    char word[P2PI_WORD];
-    p2p_status st = P2P_OK;
-
-    for (size_t k = 0; grid->names != NULL && k < grid->width && st == P2P_OK; k++) {
-        p2pi_cell_word(word, grid->names[k], &self->latin);
-        st = make_distinct(grid, k, word, &seen);
-        grid->names[k] = p2pi_arena_text(grid->arena, word);
-    }
-    p2pi_levels_clear(&seen);
-    P2P_TRY(st);
-    return p2pi_arena_status(grid->arena);
-}
 
 /* With shard=column, the file already has a site column. A site with a local file replaces `auto` by its own name. */
 static p2p_status
@@ -447,15 +414,15 @@ p2pi_table_open(p2pi_table *self, const p2pi_format *format, const p2pi_input *i
     for (size_t i = 0; schema != NULL && i < schema->column_count; i++)
         self->lacks_means |= isnan(schema->columns[i].mean);
     P2P_TRY(p2pi_arena_new(&grid->arena));
+    P2P_TRY(p2pi_names_expect(grid, schema));
     P2P_TRY(format->open(grid));
-    P2P_TRY(clean_names(self));
+    P2P_TRY(p2pi_names_clean(grid, self->for_schema));
     P2P_TRY(add_site_column(self, site));
     if (schema != NULL)
         P2P_TRY(p2pi_roles_match(&self->roles, self->format, grid, schema));
     else
         P2P_TRY(p2pi_roles_choose(&self->roles, self->format, grid, site));
     self->levels = p2pi_arena_array(grid->arena, grid->width, sizeof *self->levels);
-    self->points = p2pi_arena_array(grid->arena, grid->width, sizeof *self->points);
     self->extremes = p2pi_arena_array(grid->arena, self->roles.count, sizeof *self->extremes);
     self->values = p2pi_arena_array(grid->arena, self->roles.count, sizeof *self->values);
     return p2pi_arena_status(grid->arena);

@@ -6,16 +6,11 @@
 #include "tables/data/table/levels.h"
 #include "tables/data/table/missing_codes.h"
 
-/** The points in the numbers of a column. A later constant replaces an earlier one. */
-typedef enum { P2PI_NO_POINTS, P2PI_MAYBE_THOUSANDS, P2PI_SURE_POINTS } p2pi_points;
-
 /** Observations from the latest pass. */
 typedef struct {
     size_t rows, dropped; /* rows includes the dropped rows */
     size_t weightless;    /* further rows that are left out, because their weight or their trials are 0 */
     size_t gaps;          /* missing features of the other rows */
-    size_t point, comma;  /* first row with this decimal mark; 0: none */
-    bool sure_comma;      /* a comma cannot be a separator of thousands */
 } p2pi_table_counts;
 
 typedef struct {
@@ -23,11 +18,9 @@ typedef struct {
     p2pi_grid grid;
     p2pi_roles roles;
     p2pi_levels *levels; /* of all columns of the grid. A level has the same number in each pass */
-    p2pi_points *points; /* of all columns of the grid; found only with semicolons and decimal=auto */
     p2p_missing missing;
     bool for_schema;  /* no row is dropped, and labels may be missing */
     bool lacks_means; /* of the schema, so no option can fill a gap */
-    bool latin;       /* some text is not valid UTF-8 */
     p2pi_table_counts counts;
     size_t scanned_rows; /* counts.rows of the first pass, where later passes stop; 0 until it has ended */
     double *values;
@@ -46,6 +39,11 @@ void p2pi_table_close(p2pi_table *self);
 
 /** Returns true if cell k of the row is a missing value. */
 bool p2pi_table_is_missing(const p2pi_table *self, const p2pi_cells *row, size_t k);
+
+/** After a pass: fails with P2P_EPARSE if a number in column k has two readings. */
+p2p_status p2pi_table_check_numbers(const p2pi_table *self, size_t k);
+/** Returns the unit of the numbers in column k, or "". */
+const char *p2pi_table_unit(const p2pi_table *self, size_t k);
 
 /** Visit all rows that are not dropped. The first pass warns of codes. P2P_EPARSE names the row and the column. */
 p2p_status p2pi_table_read(p2pi_table *self, p2pi_visit_row *visit, void *user);
