@@ -133,7 +133,7 @@ def black_hole():
 
 def slow():
     """After an outage, the probes of all three neighbours must pass a link of 9.6 kbit/s."""
-    with Swarm(4, "--data sample:heart --topology complete") as swarm:
+    with Swarm(4, "--data sample:heart --topology complete --round-timeout 5") as swarm:
         swarm.suspend_victim(5)
         system("tc qdisc add dev lo root handle 1: htb")
         system("tc class add dev lo parent 1: classid 1:1 htb rate 9600bit quantum 1500")
