@@ -102,6 +102,14 @@ def test_names_stay_text_in_svg():
     assert set(names) <= {text.text for text in ElementTree.parse("g.svg").iter("{http://www.w3.org/2000/svg}text")}
 
 
+@pytest.mark.skipif(not shutil.which("gnuplot"), reason="needs gnuplot")
+@pytest.mark.parametrize("title, shown", [("<b>&amp;]]>", "<b>&amp;]] >"), (b"K\xf6ln", "K?ln")])
+def test_the_title_of_a_plot_stays_text(title, shown):
+    call("run --data sample:heart --nodes 2 --transport sim --method dgd --rounds 20 --tolerance 0 --output r")
+    call("plot r --output p.svg --title", title)
+    assert shown in ElementTree.parse("p.svg").getroot().itertext()
+
+
 def test_nodes_agree_on_settings_with_accents():
     r = np.random.default_rng(0)
     write("ä.csv", [["a", "y"], *([a, "BÖSARTIG" if a + r.normal() > 0 else "gut"] for a in r.normal(size=80))])

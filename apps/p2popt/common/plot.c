@@ -6,6 +6,7 @@
 
 #include <ctype.h>
 #include <errno.h>
+#include <jansson.h>
 #include <math.h>
 #include <string.h>
 #include <strings.h>
@@ -64,11 +65,31 @@ put_text(FILE *script, const char *text)
     fputc('\'', script);
 }
 
+/* gnuplot copies "]]>" and bytes that are not UTF-8 into an SVG file, which is then no valid XML. */
+static void
+put_label(FILE *script, const char *text)
+{
+    json_t *checked = json_string(text);
+    char label[1024];
+    size_t len = 0;
+
+    for (; *text != '\0' && len + 2 < sizeof label; text++) {
+        if (*text == '>' && len >= 2 && memcmp(label + len - 2, "]]", 2) == 0)
+            label[len++] = ' ';
+        label[len++] = checked == NULL && (unsigned char)*text >= 0x80 ? '?' : *text;
+    }
+    while (len > 0 && (*text & 0xc0) == 0x80) /* a long label is cut between two characters */
+        text--, len--;
+    label[len] = '\0';
+    json_decref(checked);
+    put_text(script, label);
+}
+
 static void
 put_axis(FILE *script, char name, const plot_axis *axis)
 {
     fprintf(script, "set %clabel ", name);
-    put_text(script, axis->label);
+    put_label(script, axis->label);
     fprintf(script, " noenhanced\nset format %c '%s'\n", name, axis->logarithmic ? "10^{%T}" : "%h");
     if (axis->logarithmic)
         fprintf(script, "set logscale %c\n", name);
@@ -141,7 +162,7 @@ put_series(FILE *script, const plot_chart *chart, size_t i)
     if (chart->style == PLOT_LINES) /* different intervals keep the markers of equal curves apart */
         fprintf(script, " pointinterval %zu", series->count * (7 + i % 4) / 48 + 1);
     fputs(" title ", script);
-    put_text(script, series->label);
+    put_label(script, series->label);
     fputs(", \\\n", script);
 }
 
@@ -240,7 +261,7 @@ put_chart(FILE *script, const plot_chart *chart)
           "set xtics offset 0, 0.3\nset xlabel offset 0, 0.4\n"
           "set grid linetype 1 linecolor rgb '#e2e2e2' linewidth 0.6\nset title ",
           script);
-    put_text(script, chart->title);
+    put_label(script, chart->title);
     fputs(" noenhanced\n", script);
     if (chart->style == PLOT_BARS)
         put_bar_style(script, chart);
