@@ -127,6 +127,8 @@ class CoupledProblem:
         `Node`.
         """
         run, node, event = _Run(), ffi.new("p2p_node **"), sized("p2p_event")
+        # A swarm without a method expects gossip-lbfgs, but a warm start needs the graph of solve_coupled.
+        swarm = swarm.with_defaults(topology=swarm.with_defaults(method="acold")["topology"])
         problem = new("p2p_problem", lib.p2p_problem_new_coupled, self._table(run, self._width, start), ffi.NULL)
         with contextlib.ExitStack() as cleanup:
             cleanup.callback(lib.p2p_node_destroy, node)

@@ -59,7 +59,7 @@ def test_an_application_that_returns_after_the_verdict(shift):
 
     It gets the model and the verdict only if its data have not changed, that is, if `shift` is 0.
     """
-    simulation = simulate()
+    simulation = simulate(method="acold")  # the default would not end without node 3
     simulation.run(lambda swarm, rank: life(simulation, swarm))
     last_rounds = simulation.seconds - 0.15
 

@@ -41,7 +41,8 @@ LABELS = {
 def test_the_means_of_the_columns_cost_few_rounds_and_keep_the_model(problem):
     X, scores = table()
     y = LABELS[problem](scores)
-    raw, centred = (p2popt.fit(rows, y, problem, 4, rounds=1000, tolerance="auto") for rows in (X, X - X.mean(0)))
+    raw = p2popt.fit(X, y, problem, 4, rounds=1000, tolerance="auto")
+    centred = p2popt.fit(X - X.mean(0), y, problem, 4, method="acold", rounds=1000, tolerance="auto")
     assert raw.verdict.outcome == "converged" and raw.rounds <= 2 * centred.rounds
     assert_allclose(raw.objective, centred.objective, rtol=2e-8)
     assert_allclose(raw.model.predict(X), centred.model.predict(X - X.mean(0)), atol=2e-3)

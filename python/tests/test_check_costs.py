@@ -133,7 +133,7 @@ def test_a_fast_run_omits_probes_except_in_its_last_check():
 
     Every check but the first also returns to the origin of its cycle for the descent test, and this run has one cycle.
     """
-    result, points = points_of_run(easy_problem(300), np.ones(300))
+    result, points = points_of_run(easy_problem(300), np.ones(300), method="acold")
     distances = np.linalg.norm(points[2:] - points[:-2], axis=1) / np.linalg.norm(points[:-2], axis=1)
     is_origin = (points == 1).all(1)
     later_checks = np.flatnonzero(is_origin[1:-1] & ~is_origin[2:])
@@ -174,19 +174,22 @@ def test_a_near_start_costs_no_more(make, dim):
     """
     problem = make(dim)
     direction = np.random.default_rng(1).normal(size=dim)
-    cold, cold_points = points_of_run(problem, np.zeros(dim))
+    cold, cold_points = points_of_run(problem, np.zeros(dim), method="acold")
     for digits in range(1, 17):
-        near, points = points_of_run(problem, problem[1] + 10.0**-digits * direction)
+        start = problem[1] + 10.0**-digits * direction
+        assert len(points_of_run(problem, start)[1]) <= len(cold_points), digits
+        near, points = points_of_run(problem, start, method="acold")
         assert len(points) <= len(cold_points) + 5, digits
         assert near.nit <= cold.nit or digits >= 10, digits
 
 
-def test_a_near_start_does_not_sit_out_the_cycle_of_its_matrix():
+@pytest.mark.parametrize("method", ["acold", "auto"])
+def test_a_near_start_does_not_sit_out_the_cycle_of_its_matrix(method):
     """A restart cycle with a dense preconditioner would last 136 rounds here. It must end early once the iterate has
     slowed down enough to indicate convergence.
     """
     problem = easy_problem(120)
-    cold, near = (points_of_run(problem, start)[0] for start in (np.zeros(120), problem[1] + 1e-6))
+    cold, near = (points_of_run(problem, start, method=method)[0] for start in (np.zeros(120), problem[1] + 1e-6))
     assert near.nit <= 1.2 * cold.nit
 
 

@@ -75,6 +75,7 @@ def test_a_recommended_compressor_needs_at_most_twice_the_rounds_of_the_default(
         assert max(rounds.values()) <= 2 * rounds["qinf"], (problem, rounds)
 
 
-def test_tree_lbfgs_accepts_no_compressor():
-    for compressor in TABLE["tree-lbfgs"]:
-        assert "always uses its own compression" in run("tree-lbfgs", compressor, SMOOTH[0]).stderr
+@pytest.mark.parametrize("method", ["gossip-lbfgs", "tree-lbfgs"])
+def test_lbfgs_accepts_no_compressor(method):
+    for compressor in TABLE["gossip-lbfgs"]:
+        assert "always uses its own compression" in run(method, compressor, SMOOTH[0]).stderr

@@ -79,12 +79,14 @@ def lbfgsb_values(parts, start):
 
 
 @pytest.mark.parametrize("problem, calls_max", [(transport, 6400), (pca, 540), (maxcut, 4360)])
-def test_a_stalling_problem_is_solved(problem, calls_max):
+@pytest.mark.parametrize("method", ["acold", "auto"])
+def test_a_stalling_problem_is_solved(problem, calls_max, method):
     """The limits are 100, 20 and 20 times the calls of L-BFGS-B. Any local minimum is accepted."""
     parts, start = problem(np.random.default_rng(1))
     with np.errstate(all="ignore"):
-        result = p2popt.minimize(None, start, jac=[lambda x, part=part: part(x)[1] for part in parts], rounds=3000)
-    assert result.success and result.verdict.diagnostics.lbfgs_restart
+        gradients = [lambda x, part=part: part(x)[1] for part in parts]
+        result = p2popt.minimize(None, start, jac=gradients, method=method, rounds=3000)
+    assert result.success and (result.verdict.diagnostics.lbfgs_restart or method == "auto")
     assert result.njev < calls_max
     whole, rest = lbfgsb_values(parts, start), lbfgsb_values(parts, result.x)
     assert rest[0] - rest[-1] < 1e-8 * (whole[0] - whole[-1])
@@ -117,7 +119,7 @@ GRADIENTS = [lambda x, pull=pull: hessian_times(x - BEST) + pull for pull in PUL
 
 
 def minimize(fun=None, **settings):
-    return p2popt.minimize(fun, np.zeros(DIM), jac=GRADIENTS, **{"rounds": 6000} | settings)
+    return p2popt.minimize(fun, np.zeros(DIM), jac=GRADIENTS, **{"method": "acold", "rounds": 6000} | settings)
 
 
 def trips_in(caplog):
@@ -180,7 +182,8 @@ def test_a_leg_must_not_raise_the_objective(caplog):
 
 
 def simulate(**settings):
-    return p2popt.simulate(NODES, latency=0.02, compute=0.02, **{"tolerance": "auto", "rounds": 6000} | settings)
+    usual = {"method": "acold", "tolerance": "auto", "rounds": 6000}
+    return p2popt.simulate(NODES, latency=0.02, compute=0.02, **usual | settings)
 
 
 def fit(swarm, rank, acts_in=None, action=None, state=None, best=BEST):

@@ -48,7 +48,7 @@ def test_a_run_fails_if_its_origin_has_lost_its_gradient(lost_in):
         return (x - rank - 1) ** 3 + (np.nan if rank == 1 and node.round > lost_in else 0)
 
     with pytest.raises(p2popt.Error, match="the gradient is not finite"):
-        run(gradient, [50.0], {"rounds": 500, "tolerance": "auto"})
+        run(gradient, [50.0], {"method": "acold", "rounds": 500, "tolerance": "auto"})
 
 
 def test_a_run_leaves_a_saddle_as_soon_as_a_trial_point_shows_it():
@@ -127,9 +127,8 @@ def test_a_check_tries_0_for_an_entry_that_tends_to_it():
 
 def test_a_huge_condition_number_excuses_no_error():
     """The declared smoothness is 1e20 times too large, so the steps are too short to move x."""
-    _, node = run(
-        lambda x, *_: x - 1, [5.0], {"rounds": 200, "tolerance": "auto"}, smoothness=1e20, strong_convexity=1
-    )
+    swarm = {"method": "acold", "rounds": 200, "tolerance": "auto"}
+    _, node = run(lambda x, *_: x - 1, [5.0], swarm, smoothness=1e20, strong_convexity=1)
     assert node.verdict.outcome == "not converged"
 
 

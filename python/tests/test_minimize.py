@@ -208,8 +208,8 @@ def test_none_is_no_bound():
     assert_allclose(p2popt.minimize(None, 0, jac=[lambda x: x - 3], bounds=[(None, 2)]).x, [2])
 
 
-@pytest.mark.parametrize("call", [1, 2, 40])
-def test_an_exception_of_the_gradient_arrives(call):
+@pytest.mark.parametrize("call, method", [(1, "auto"), (2, "auto"), (4, "auto"), (5, "auto"), (40, "acold")])
+def test_an_exception_of_the_gradient_arrives(call, method):
     calls = []
 
     def failing(x):
@@ -217,7 +217,7 @@ def test_an_exception_of_the_gradient_arrives(call):
         return x if len(calls) != call else {}["sensor"]
 
     with pytest.raises(KeyError, match="sensor"):
-        p2popt.minimize(None, [1, 1], jac=[*GRADIENTS, failing])
+        p2popt.minimize(None, [1, 1], jac=[*GRADIENTS, failing], method=method)
 
 
 @pytest.mark.parametrize(

@@ -66,7 +66,7 @@ def rounds_with_probes(results):
 
 
 def simulate():
-    return p2popt.simulate(NODES, latency=0.02, compute=0.02, tolerance="auto", rounds=3000)
+    return p2popt.simulate(NODES, latency=0.02, compute=0.02, method="acold", tolerance="auto", rounds=3000)
 
 
 def fit_polynomial(swarm, rank, *arguments, **keywords):
@@ -288,10 +288,10 @@ ROWS = np.c_[RANDOM.normal(size=(200, 9)) + 0.5 * RANDOM.normal(size=(200, 1)), 
 LABELS = ROWS @ RANDOM.normal(size=10) / 10**0.5 + RANDOM.standard_t(3, 200) / 2
 
 
-def fit(slope, rounds, callback=None):
+def fit(slope, rounds, callback=None, method="auto"):
     sites = [(ROWS[rank::NODES], LABELS[rank::NODES]) for rank in range(NODES)]
     gradients = [lambda w, a=a, b=b: a.T @ slope(a @ w - b) / len(b) for a, b in sites]
-    return p2popt.minimize(None, np.zeros(10), jac=gradients, rounds=rounds, callback=callback)
+    return p2popt.minimize(None, np.zeros(10), jac=gradients, rounds=rounds, callback=callback, method=method)
 
 
 @pytest.mark.parametrize("rounds", [22, 28, 52, 1000])
@@ -302,7 +302,7 @@ def test_an_unconverged_run_returns_no_point_that_has_overshot(rounds):
 
 def test_a_short_smooth_run_returns_its_iterate():
     """The last check before round 30 evaluated a much earlier point, so the final iterate is the better result."""
-    result = fit(lambda r: r, 30)
+    result = fit(lambda r: r, 30, method="acold")
     assert not result.success
     assert_allclose(result.x, np.linalg.lstsq(ROWS, LABELS, rcond=None)[0], atol=0.05)
 
@@ -315,7 +315,7 @@ def test_a_stopped_smooth_run_returns_its_iterate():
         if len(iterates) == 30:
             raise StopIteration
 
-    result = fit(lambda r: r, 1000, stop_in_round_30)
+    result = fit(lambda r: r, 1000, stop_in_round_30, "acold")
     assert not result.success
     assert_allclose(result.x, np.linalg.lstsq(ROWS, LABELS, rcond=None)[0], atol=0.05)
 
@@ -327,7 +327,7 @@ def test_a_kink_at_the_initial_point_is_no_randomness_and_its_stall_names_the_re
         lambda x, a=differences[rank::NODES]: a.T @ np.where(a @ x > 0, 1, -1) / 10 + (x - signal) / 20
         for rank in range(NODES)
     ]
-    result = p2popt.minimize(None, np.zeros(41), jac=gradients, rounds=300)
+    result = p2popt.minimize(None, np.zeros(41), jac=gradients, method="acold", rounds=300)
     assert not result.success and result.message.endswith("see NONSMOOTH LOSSES in p2popt-verdict(7)")
 
 

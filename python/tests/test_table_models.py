@@ -116,10 +116,10 @@ def test_separable_data_end_promptly(problem, labels, dtype):
         assert fit.verdict.outcome == "stationary"
 
 
-@pytest.mark.parametrize("rounds", [1, 20])
-def test_a_small_round_limit_is_named_as_the_cause(rounds):
+@pytest.mark.parametrize("rounds, method", [(1, "auto"), (1, "acold"), (20, "acold")])
+def test_a_small_round_limit_is_named_as_the_cause(rounds, method):
     write(X[:, 0] + NOISE)
-    advice = tool(f"{RUN} --rounds {rounds}").stdout.partition("slow:")[2]
+    advice = tool(f"{RUN} --rounds {rounds} --method {method}").stdout.partition("slow:")[2]
     assert "round limit" in advice and "step size" not in advice
 
 

@@ -69,10 +69,17 @@ def test_a_mistake_is_reported_in_other_kinds_of_run(settings):
     assert minimize(lambda i, x: doubled(i % NODES, x), nodes=4, **settings).verdict.diagnostics.wrong_gradient
 
 
-def test_the_warning_is_logged_and_leaves_the_result_unchanged(caplog):
+def test_the_default_reaches_the_same_point_although_the_objective_rejects_its_steps():
     pair = MISTAKES["only the last node is wrong"]
     result = minimize(pair)
-    unchecked = p2popt.minimize(None, np.zeros(DIM), jac=[lambda x, i=i: pair(i, x)[1] for i in range(NODES)])
+    assert result.success and np.allclose(result.x, minimize(pair, method="acold").x)
+
+
+def test_the_warning_is_logged_and_leaves_the_result_unchanged(caplog):
+    pair = MISTAKES["only the last node is wrong"]
+    result = minimize(pair, method="acold")
+    gradients = [lambda x, i=i: pair(i, x)[1] for i in range(NODES)]
+    unchecked = p2popt.minimize(None, np.zeros(DIM), jac=gradients, method="acold")
     assert result.success and result.nit == unchecked.nit and np.array_equal(result.x, unchecked.x)
     assert caplog.text.count(WARNING + ": a short step changes the objective by") == 1
 

@@ -8,8 +8,8 @@ the failures on problems with a solution: "lost" if the returned model is accura
 Seeds from 1000000 draw large sparse problems, most of which are so ill-conditioned that they need a Newton attempt.
 From 500000 and from 1500000, half of the seeds draw borderline cases instead: a start at one site's optimum, a solution
 that decays to zero, or a size next to a limit of p2popt-features(7). Seeds from 2000000 draw unbounded problems in
-single precision that are large and slow enough for a descent attempt. Seeds from 5000000 draw the programs of
-programs_in_units.py.
+single precision that are large and slow enough for a descent attempt. Seeds from 3000000 draw the nonlinear fits
+of curve_fits.py, and seeds from 5000000 the programs of programs_in_units.py.
 
 Seeds from 9000000 draw user-defined SGD on columns with units from 1e-7 to 1e7.
 
@@ -28,6 +28,7 @@ import sys
 import tempfile
 import warnings
 
+import curve_fits
 import numpy as np
 import programs_in_units
 from scipy import optimize, sparse, special
@@ -42,7 +43,7 @@ NODES, ROUNDS = 3, 1000
 F32_ACCURACY, F64_ACCURACY = 1e-2, 1e-4
 PADDED_DIM = 130  # just above the size up to which every problem gets a dense matrix
 FIRST_LARGE_SEED, FIRST_BORDERLINE_SEED, FIRST_RAY_SEED = 1_000_000, 500_000, 2_000_000
-FIRST_UNITS_SEED = 5_000_000
+FIRST_CURVE_SEED, FIRST_UNITS_SEED = 3_000_000, 5_000_000
 LARGE_DIMS = 1100, 3000
 FIRST_SGD_SEED = 9_000_000
 # The large seeds are cheap ones that cover every family, both precisions, and an infeasible and an unbounded problem.
@@ -76,6 +77,8 @@ SAMPLE += [FIRST_UNITS_SEED + k for k in range(40, 52)]
 # the third, rounding errors keep an entry of a degenerate solution away from 0. In the fourth, all non-zero
 # right-hand sides are rounding noise.
 REQUIRED = [5000806, 5000880, 5000953, 5020572]
+# Curve fits that end on a plateau or in another valley without the initial scales, or without the probes of a step.
+REQUIRED += [FIRST_CURVE_SEED + k for k in (7, 16, 17, 25, 74, 168, 173, 199, 202, 208, 220, 231, 239, 280, 651, 890)]
 SAMPLE += REQUIRED
 # The name, the loss and its slope, as functions of the scores and the labels.
 LOSSES = [
@@ -125,7 +128,7 @@ class Case:
         order = self.random.permutation(len(vector)) if "order" in self else slice(None)
         return matrix[:, order] @ vector[order]
 
-    def solve(self, operator, start, lower=None, game=False, upper=np.inf):
+    def solve(self, operator, start, lower=None, game=False, upper=np.inf, objective=None):
         """Returns x and the outcome of a minimisation, or of a VI if `game` is set."""
         parts = [lambda x, rank=rank: operator(rank, x.astype(self.dtype)) for rank in self.ranks]
         settings = {"rounds": ROUNDS, "dtype": self.precision}
@@ -134,7 +137,8 @@ class Case:
         if game:
             result = p2popt.solve_vi(parts, start, **settings)
         else:
-            result = p2popt.minimize(None, start, jac=parts, **settings)
+            values = objective and [functools.partial(objective, rank) for rank in self.ranks]
+            result = p2popt.minimize(values, start, jac=parts, **settings)
         self.rounds = result.verdict.rounds
         self.has_newton_restart = result.verdict.diagnostics.newton_restart
         self.has_lbfgs_restart = result.verdict.diagnostics.lbfgs_restart
@@ -474,6 +478,8 @@ def family_of(seed):
         return minibatch_fit, ["scale", "shift", "sorted", "random start", "f32"]
     if seed >= FIRST_UNITS_SEED:
         return programs_in_units.FAMILIES[seed % len(programs_in_units.FAMILIES)]
+    if seed >= FIRST_CURVE_SEED:
+        return curve_fits.FAMILY
     if seed >= FIRST_RAY_SEED:
         return unbounded_fit, ["ranks", "order", "f32"]
     is_large = seed >= FIRST_LARGE_SEED

@@ -10,7 +10,7 @@ is_serving() { grep -q 'Ctrl-C' log || has_ended $started; }
 serves_all_steps() {
     wait_for 900 is_serving && url=$(sed -n 's/.*web page at //p' log) && [ -n "$url" ] || { cat log; return 1; }
     python3 -c 'import sys, urllib.request as u; print(u.build_opener(u.ProxyHandler({})).open(sys.argv[1]).read())' \
-        "${url}events" >events && said events '"uncompressed"' '"tree-lbfgs"' '"defended"' '"failure"' '"return"'
+        "${url}events" >events && said events '"uncompressed"' '"default"' '"defended"' '"failure"' '"return"'
 }
 check "the page shows the runs, and marks the failure and the return" serves_all_steps
 kill $started
@@ -32,7 +32,7 @@ readme_agrees() {
 }
 check "the README agrees with the uncompressed run" readme_agrees uncompressed identity
 check "the README agrees with the compressed run" readme_agrees compressed qinf:bits=4
-check "the README agrees with the run of tree-lbfgs" readme_agrees tree-lbfgs tree-lbfgs
+check "the README agrees with the default run" readme_agrees default gossip-lbfgs
 check "the nodes compare their losses after the attack" said story "constant"
 
 # command_of STEP: the command that the demo printed.

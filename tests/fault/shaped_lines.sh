@@ -88,13 +88,6 @@ else
     skip "$title" "needs the module tcp_bbr"
 fi
 
-# Two nodes that wait for a line of 64 kbit/s are idle nearly all the time.
-recommends_tree_lbfgs() {
-    start_sites 2 64kbit --data sample:spam && all_converge_without_a_failure &&
-        is "$(grep -c '^Advice .*--method tree-lbfgs' 0.log)" 1 "recommendations"
-}
-check "a node on a slow, stable line recommends tree-lbfgs" recommends_tree_lbfgs
-
 title="an outage that is shorter than round-timeout is no failure"
 if [ -e /proc/sys/net/ipv4/tcp_rto_max_ms ]; then
     check "$title" survives_an_outage

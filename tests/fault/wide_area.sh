@@ -12,7 +12,7 @@ ln -s "$BUILDDIR/bench" .
 # The latency alone keeps a run from ending before the outage begins.
 for method in auto tree-lbfgs; do
     "$PYTHON" "$SRCDIR/bench/wan/run.py" ocean digits p2popt method=$method round-timeout=10s \
-        --event 5:down:2 --event 20:up:2 --limit 900 >$method.out 2>&1 &
+        --event 3:down:2 --event 18:up:2 --limit 900 >$method.out 2>&1 &
     started="$started $!"
 done
 

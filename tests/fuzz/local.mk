@@ -19,9 +19,11 @@ fuzz_programs = \
 	fuzz_sheet \
 	fuzz_site_stats \
 	fuzz_proxy \
+	fuzz_relay \
 	fuzz_survey \
 	fuzz_swarm \
 	fuzz_ticket \
+	fuzz_trip \
 	fuzz_wire \
 	fuzz_zmtp
 fuzz_cppflags = $(AM_CPPFLAGS) -I$(top_srcdir)/tests/fuzz
@@ -124,6 +126,16 @@ fuzz_precond_SOURCES = %D%/fuzz_precond.c $(fuzz_driver)
 fuzz_precond_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"precond\"
 fuzz_precond_LDFLAGS = $(fuzz_ldflags)
 fuzz_precond_LDADD = $(internal_ldadd)
+
+fuzz_relay_SOURCES = %D%/fuzz_relay.c $(fuzz_driver)
+fuzz_relay_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"relay\"
+fuzz_relay_LDFLAGS = $(fuzz_ldflags)
+fuzz_relay_LDADD = $(internal_ldadd)
+
+fuzz_trip_SOURCES = %D%/fuzz_trip.c tests/unit/node/replica_pool.c tests/unit/node/replica_pool.h $(fuzz_driver)
+fuzz_trip_CPPFLAGS = $(fuzz_cppflags) -I$(top_srcdir)/tests/unit/node -DFUZZ_CORPUS=\"trip\"
+fuzz_trip_LDFLAGS = $(fuzz_ldflags)
+fuzz_trip_LDADD = $(internal_ldadd)
 
 fuzz_model_SOURCES = %D%/fuzz_model.c $(fuzz_driver)
 fuzz_model_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"model\"

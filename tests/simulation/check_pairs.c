@@ -366,6 +366,9 @@ run(void)
     for (size_t i = 0; i < COUNT(settings); i++)
         if (trial.features & settings[i].feature)
             ck_ok(p2p_swarm_set(trial.swarm, settings[i].name, settings[i].value));
+    /* gossip-lbfgs would have ended before these features take effect. */
+    if (!trial.is_vi && (trial.features & (STOP | SLOW_LINK)) && !(trial.features & (SCHEDULE | ROBUST)))
+        ck_ok(p2p_swarm_set(trial.swarm, "method", "acold"));
     for (size_t rank = 0; rank < NODES; rank++)
         P2P_TRY(start(rank));
     trial.network = trial.cluster.node[0]->driver.simulated.network;

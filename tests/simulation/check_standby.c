@@ -121,7 +121,7 @@ static const char *const fixed_graphs[][7] = {
     { "straggler-timeout", "auto" },
     { "method", "dgd:step=0.01" },
     { "topology", "one-peer" },
-    { "topology", "complete", "max-byzantine", "1" },
+    { "topology", "complete", "max-byzantine", "1", "method", "byz-ef21" },
 };
 
 START_TEST(some_runs_keep_all_links)

@@ -125,6 +125,8 @@ describe(slow_network *self, const char *const *keys)
     P2P_TRY(p2p_swarm_new(&self->swarm));
     P2P_TRY(p2p_swarm_set(self->swarm, "search", "no"));
     P2P_TRY(p2p_swarm_set(self->swarm, "topology", "ring"));
+    if (self->problem == SLOW_MINIMISATION) /* gossip-lbfgs would end before a link goes on standby */
+        P2P_TRY(p2p_swarm_set(self->swarm, "method", "acold"));
     if (self->problem == SLOW_SGD)
         P2P_TRY(p2p_swarm_set(self->swarm, "rounds", "300"));
     for (; *keys != NULL; keys += 2)

@@ -107,7 +107,7 @@ cut_leaf() {
     done
     [ $missed -gt 0 ]
 }
-check "a leaf misses the end of tree-lbfgs, and only it has failed" cut_leaf 255 305 --method tree-lbfgs --tolerance 1e-9
+check "a leaf misses the end of tree-lbfgs, and only it has failed" cut_leaf 155 205 --method tree-lbfgs --tolerance 1e-9
 check "a leaf misses the last check of cold" cut_leaf 355 405 --method cold --chunk-size 1kB --tolerance 1e-9
 check "a leaf misses the last round of cold" cut_leaf 2015 2065 --method cold --tolerance 0 --rounds 200
 

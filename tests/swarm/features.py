@@ -65,7 +65,8 @@ def has_newton_restart(result):
 
 
 def compression(problem):
-    result = simulate(f"{PROBLEMS[problem]} --topology complete")
+    method = "--method acold" if problem == "minimisation" else ""  # the default has its compression built in
+    result = simulate(f"{PROBLEMS[problem]} --topology complete {method}")
     assert result["compressor"] == "qinf"
     assert result["bits_per_node"] < 0.4 * result["bits_uncompressed"]  # float32 alone would give 0.5
     return entry_of(problem, result)

@@ -136,7 +136,7 @@ check "a run of several sites needs the consent" is_refused_without_consent 3
 check "a robust aggregator needs it" is_refused_without_consent 3 --method dgd --aggregator trimmed-mean:f=1 --topology complete
 check "a sparse graph needs it" is_refused_without_consent 4 --topology ring
 check "compression needs it" is_refused_without_consent 3 --compressor qinf:bits=4
-sketched() { is_refused_without_consent 3 --method tree-lbfgs && needs_consent "Hessians or sketches of them"; }
+sketched() { is_refused_without_consent 3 --method tree-lbfgs && needs_consent "and Hessian sketches"; }
 check "the consent names the sketches of tree-lbfgs" sketched
 check "two sites need it" is_refused_without_consent 2
 agreed() { trains && said 1.err "accepted by the operator"; }

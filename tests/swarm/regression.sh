@@ -56,7 +56,7 @@ ends_early() { [ "$(json rounds <$1/model.json)" -le 150 ] && is "$(json end <$1
 
 category() {
     tables || return 1
-    describe 3 --problem logistic:lambda=0 --rounds 200 --tolerance 1e-12 || return 1
+    describe 3 --problem logistic:lambda=0 --rounds 200 --tolerance 1e-14 || return 1
     run_nodes --checkpoint saved
     is $statuses 000 statuses || return 1
     ends_early 0/out || return 1

@@ -123,7 +123,7 @@ is_brief() {
     "$P2POPT" run all.csv --label ill --transport sim --force "$@" >out 2>err &&
         said err "auto chooses" "p2popt: all.csv: 2 classes" && is "$(grep -c scale=standard err)" 1 specs
 }
-brief() { is_brief --problem logistic:lambda=0.001 && said err "chooses --method acold"; }
+brief() { is_brief --problem logistic:lambda=0.001 && said err "chooses --method gossip-lbfgs"; }
 check "run prints the spec once, and the choice of auto" brief
 prices() {
     table 200 price,x,size '1e6 * x + 123457 * (j % 7), x, j % 11' >prices.csv &&

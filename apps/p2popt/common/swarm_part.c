@@ -24,10 +24,11 @@ swarm_part_notice(const p2p_topology *topology)
 p2p_status
 swarm_part_count(const p2p_swarm *swarm, size_t *nodes)
 {
+    const char *name = p2p_swarm_spec(swarm, "topology")->row->name;
     p2p_topology *topology;
 
-    /* The user may never have named this topology, which is the default. */
-    if (*nodes == 0 && strcmp(p2p_swarm_spec(swarm, "topology")->row->name, "ring") == 0)
+    /* The user may never have named these topologies, which are the defaults. */
+    if (*nodes == 0 && (strcmp(name, "ring") == 0 || strcmp(name, "complete") == 0))
         return p2p_fail(P2P_EINVAL, "--nodes is missing: expected the number of nodes, as in --nodes 4");
     P2P_TRY(swarm_part_topology(swarm, *nodes, &topology));
     *nodes = p2p_topology_size(topology);

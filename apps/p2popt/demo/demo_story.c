@@ -10,15 +10,16 @@
 #define GRANTS "p2popt run --nodes 8 --data sample:grants --problem logistic:lambda=0.01 --dtype f32"
 #define TO_THE_OPTIMUM GRANTS " --topology ring --tolerance 1e-8"
 #define COMPRESSED_RUN TO_THE_OPTIMUM " --method acold --compressor qinf:bits=4"
+#define DEFAULT_RUN GRANTS " --tolerance 1e-8"
 #define UNDER_ATTACK GRANTS " --topology complete --tolerance 0 --rounds 200 --attack sign-flip@3"
 #define SLOW_LINK "--transport sim:latency=20ms,bandwidth=1mbit"
 
-enum { UNCOMPRESSED, COMPRESSED, TREE, KILLED, ATTACKED, DEFENDED };
+enum { UNCOMPRESSED, COMPRESSED, DEFAULT, KILLED, ATTACKED, DEFENDED };
 enum { INDENT = 3, TEXT_SIZE = 600 };
 
 /* Returns true if the result supports the text of its step. `steps` holds the results up to this one. */
 typedef bool step_check(const demo_step *steps, const demo_run *run);
-static step_check converges, sends_less_than_uncompressed, sends_less_than_gossip, rejoins, is_harmed, is_protected;
+static step_check converges, sends_less_than_uncompressed, sends_less_than_cold, rejoins, is_harmed, is_protected;
 
 static const struct {
     const char *name, *text, *command;
@@ -26,17 +27,17 @@ static const struct {
     step_check *check;
 } plan[DEMO_STEPS] = {
     [UNCOMPRESSED] = { "uncompressed",
-                       "The nodes form a ring and run acold, the default method (COLD with momentum). First, they "
+                       "The nodes form a ring and run acold, which is COLD with momentum. First, they "
                        "send 32-bit floats.",
                        TO_THE_OPTIMUM " --method acold --compressor identity", true, converges },
     [COMPRESSED] = { "compressed",
                      "Now each node sends the difference from the vector that its neighbours already hold, "
                      "quantised to 4 bits per coordinate.",
                      COMPRESSED_RUN, true, sends_less_than_uncompressed },
-    [TREE] = { "tree-lbfgs",
-               "For comparison, tree-lbfgs does not gossip: one node computes L-BFGS steps from gradients that are "
-               "compressed and summed over a spanning tree.",
-               TO_THE_OPTIMUM " --method tree-lbfgs", true, sends_less_than_gossip },
+    [DEFAULT] = { "default",
+                  "The default method, gossip-lbfgs, connects all nodes. Each sends the quantised change of its "
+                  "gradient, and all take the same L-BFGS step.",
+                  DEFAULT_RUN, true, sends_less_than_cold },
     [KILLED] = { "node-killed",
                  "The 4-bit run is repeated, but node 3 is killed with SIGKILL after round 50. The other nodes "
                  "continue while a new process starts and takes its place.",
@@ -79,7 +80,7 @@ sends_less_than_uncompressed(const demo_step *steps, const demo_run *run)
 }
 
 static bool
-sends_less_than_gossip(const demo_step *steps, const demo_run *run)
+sends_less_than_cold(const demo_step *steps, const demo_run *run)
 {
     return run->has_converged && run->bytes < steps[COMPRESSED].run.bytes;
 }
@@ -158,12 +159,12 @@ conclude_compression(const demo_step *steps)
 {
     printf("\n%*s%-12s %9s %7s %14s %19s\n", INDENT, "", "run", "f - f*", "rounds", "sent per node",
            "time on slow links");
-    for (size_t i = UNCOMPRESSED; i <= TREE; i++)
+    for (size_t i = UNCOMPRESSED; i <= DEFAULT; i++)
         printf("%*s%-12s %9.2e %7.0f %14s %19s\n", INDENT, "", steps[i].name, steps[i].run.suboptimality,
                steps[i].run.rounds, p2p_quantity_format(P2P_SIZE, steps[i].run.bytes).s,
                p2p_quantity_format(P2P_TIME, steps[i].repeated.simulated_seconds).s);
     print_paragraph("Compression saves %.0f %% of acold's traffic at the same tolerance. On a stable network, "
-                    "tree-lbfgs sends even less, but it only makes progress while all nodes are online.",
+                    "The default method needs even less, and far fewer rounds.",
                     100 * (1 - steps[COMPRESSED].run.bytes / steps[UNCOMPRESSED].run.bytes));
     print_paragraph("The last column is simulated, for links of 1 Mbit/s with 20 ms latency, and excludes computing "
                     "time. To reproduce it, add " SLOW_LINK ". All other numbers are measured over TCP.");
@@ -201,7 +202,7 @@ static const struct {
     size_t first, last; /* steps */
     void (*conclude)(const demo_step *steps);
 } stories[] = {
-    { "Compression: the same optimum with less traffic", UNCOMPRESSED, TREE, conclude_compression },
+    { "Compression: the same optimum with less traffic", UNCOMPRESSED, DEFAULT, conclude_compression },
     { "Faults: a node crashes and rejoins", KILLED, KILLED, conclude_faults },
     { "An attack: one node sends false updates", ATTACKED, DEFENDED, conclude_attack },
 };

@@ -3,7 +3,6 @@
 
 #include "run/model_output.h"
 #include "run/slow_run.h"
-#include "run/tree_advice.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -120,29 +119,6 @@ node_model_write(const node_outcome *o, const char *folder)
     return st;
 }
 
-static bool
-is_on_one_machine(const p2p_swarm *swarm)
-{
-    for (size_t rank = 0; rank < p2p_swarm_size(swarm); rank++)
-        if (p2p_swarm_endpoint(swarm, rank) != NULL && !p2p_endpoint_is_local(p2p_swarm_endpoint(swarm, rank)))
-            return false;
-    return true;
-}
-
-/*
- * Waiting for only one of several neighbours indicates a slow node rather than slow links. On a single machine, the
- * nodes wait for the processor.
- */
-static double
-link_share(const node_outcome *o)
-{
-    const p2p_report *r = o->last;
-
-    if (o->is_incomplete || r->resumed > 0 || is_on_one_machine(o->swarm))
-        return 0;
-    return r->statistics->waiting.share - (r->neighbours > 1 ? r->statistics->waiting.for_slowest : 0);
-}
-
 void
 node_model_print(const node_outcome *o, FILE *out)
 {
@@ -152,11 +128,6 @@ node_model_print(const node_outcome *o, FILE *out)
         const p2p_verdict_record verdict = p2p_report_record(o->last);
         const model_output model = model_of(o, &s, &verdict);
 
-        tree_advice_print(&(tree_advice_run){ .swarm = o->swarm,
-                                              .problem = s.problem,
-                                              .end = p2p_node_end(o->node),
-                                              .failed = o->failed,
-                                              .link_share = link_share(o) });
         model_output_print(&model, out);
         if (model.training.tolerated > 0) /* a robust swarm may have dropped categories of this site */
             model_output_print_caveats(&model, out);

@@ -254,14 +254,28 @@ explain_graph(const slow_run *run, double gap, FILE *out)
 }
 
 static void
+explain_round_limit(FILE *out)
+{
+    terminal_line(out, "slow: the run reached its round limit before it could converge. Try more --rounds, or omit "
+                       "that option");
+}
+
+/* These methods have no step size or compressor to blame, and would have handed over if they were slow. */
+static bool
+ended_in_lbfgs(const slow_run *run)
+{
+    return strstr(p2p_swarm_spec(run->swarm, "method")->row->name, "-lbfgs") != NULL &&
+           (run->parameters == NULL || strstr(run->parameters, ", then ") == NULL);
+}
+
+static void
 explain_method(const slow_run *run, double condition, FILE *out)
 {
     const char *precision = strcmp(p2p_swarm_get(run->swarm, "dtype"), "f32") == 0 ? ", or --dtype f64" : "";
     const bool compresses = p2p_swarm_spec(run->swarm, "compressor")->traits & P2P_SPEC_COMPRESSES;
 
     if (run->rounds < SHORT_RUN && !run->has_stalled && !run->no_better)
-        terminal_line(out, "slow: the run reached its round limit before it could converge. Try more --rounds, or "
-                           "omit that option");
+        explain_round_limit(out);
     else if (isnan(condition))
         terminal_line(out, "slow: the condition number is unknown. Try %s, or p2popt tune for the step size",
                       first_remedy(run, "another method"));
@@ -288,6 +302,10 @@ slow_run_explain(const slow_run *run, FILE *out)
 
     if (run->count == 0 || !slow_run_is(run))
         return;
+    if (ended_in_lbfgs(run)) {
+        explain_round_limit(out);
+        return;
+    }
     condition = condition_number(run);
     gap = spectral_gap(run->swarm);
     by_floor = explain_floor(run, out);

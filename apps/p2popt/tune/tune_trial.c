@@ -75,13 +75,15 @@ is_measured(uint32_t round)
     return round < 2 * MEASURES_PER_OCTAVE;
 }
 
-/* A method that has scaled its compressor appends " over " and the new spec. */
+/* A method that has scaled its compressor appends " over " and the new spec. One that has handed over comes first. */
 static void
 note_parameters(tune_trial *trial, const char *parameters)
 {
     const char *over = strstr(parameters, " over ");
     const size_t length = over != NULL ? (size_t)(over - parameters) : strlen(parameters);
 
+    if (strstr(parameters, ", then ") != NULL)
+        return;
     if (length < sizeof trial->parameters.s)
         memcpy(trial->parameters.s, parameters, length);
     if (over != NULL)

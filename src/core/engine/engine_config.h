@@ -33,6 +33,8 @@ typedef struct {
     const char *channel;             /* spec; NULL: none */
     p2p_batch batch;
     size_t rounds;                /* the default length of a step size schedule */
+    double tolerance;             /* as in p2p_run_info */
+    const char *predecessor;      /* name of the method that has handed over to this one, or NULL */
     size_t noisy_rounds;          /* as in p2p_run_info */
     double smoothness, convexity; /* agreed over the swarm; 0: unknown */
     const p2pi_scales *scales;    /* column scaling, to whose variables the two constants refer; NULL: none */

@@ -7,6 +7,8 @@
 
 /** A trait of the COLD family only: it measures its step size, and works with the scales of its problem. */
 enum { P2PI_METHOD_SCALES = 1 << 30 };
+/** The method works on any connected subgraph, and lets acold finish a run that it cannot (p2p_conclusion). */
+enum { P2PI_METHOD_HANDS_OVER = 1 << 27 };
 
 /** Define the vtable of a method whose instance is a `type`, of which the first `bytes` hold the options. */
 #define P2PI_TABLE(id, type, bytes, name, help, paper, options, ...)                                                 \

@@ -22,6 +22,8 @@ bool p2pi_prox_is_preconditionable(const p2pi_prox *prox);
 bool p2pi_set_is_preconditionable(const p2p_problem *problem);
 /** Returns true for a minimisation with a common gradient whose set has this form. */
 bool p2pi_is_preconditionable_minimisation(const p2p_problem *problem);
+/** Returns true for such a minimisation without a simplex, so that each entry has limits of its own. */
+bool p2pi_is_separable_minimisation(const p2p_problem *problem);
 /** Get the next simplex. *part is 0 at first. Returns false after the last one. */
 bool p2pi_next_simplex(const p2p_problem *problem, size_t *part, p2pi_simplex *out);
 

@@ -316,16 +316,27 @@ p2pi_problem_from(p2pi_problem_of *problem_of, void *user, size_t rank, p2p_prob
 }
 
 p2p_status
+p2pi_layout_in_process(const p2p_node_config *config, p2pi_problem_of *problem_of, p2p_problem **first)
+{
+    if (problem_of != NULL && p2p_swarm_size(config->swarm) > 0) {
+        P2P_TRY(p2pi_problem_from(problem_of, config->user, 0, first));
+        P2P_TRY(p2pi_swarm_expect(config->swarm, *first));
+    }
+    return p2pi_swarm_layout(config->swarm);
+}
+
+p2p_status
 p2pi_sim_run_new_detailed(p2pi_sim_run **out, const p2p_node_config *config, const p2p_node_details *details,
                           const p2p_sim_links *links, p2pi_problem_of *problem_of, const volatile int *stop)
 {
     static const volatile int never;
     p2pi_sim_run *self;
     const uint64_t seed = (uint64_t)config->swarm->values.seed;
+    __attribute__((cleanup(p2p_problem_destroy))) p2p_problem *first = NULL;
     p2p_status st;
 
     *out = NULL;
-    P2P_TRY(p2pi_swarm_layout(config->swarm));
+    P2P_TRY(p2pi_layout_in_process(config, problem_of, &first));
     if ((*out = self = calloc(1, sizeof *self)) == NULL)
         return p2pi_fail_memory("sim", sizeof *self);
     self->config = *config;
@@ -348,6 +359,8 @@ p2pi_sim_run_new_detailed(p2pi_sim_run **out, const p2p_node_config *config, con
     } else if ((self->actors = calloc(self->count, sizeof *self->actors)) == NULL) {
         st = p2pi_fail_memory("sim", self->count * sizeof *self->actors);
     } else {
+        self->actors[0].problem = first;
+        first = NULL;
         st = p2pi_board_for(&self->board, self->details.byzantine, config->swarm->layout->topology);
         if (st == P2P_OK)
             st = p2pi_pool_new(&self->pool);

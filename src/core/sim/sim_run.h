@@ -11,6 +11,8 @@ typedef struct p2pi_sim_run p2pi_sim_run;
 typedef p2p_status p2pi_problem_of(void *user, size_t rank, p2p_problem **out);
 /** Invoke this application callback and validate its result. */
 p2p_status p2pi_problem_from(p2pi_problem_of *problem_of, void *user, size_t rank, p2p_problem **out);
+/** Build the layout of a swarm in one process, whose default graph suits the problem. *first is that of node 0. */
+p2p_status p2pi_layout_in_process(const p2p_node_config *config, p2pi_problem_of *problem_of, p2p_problem **first);
 /** The status of a node, with its message. The failure of a Byzantine node does not count. */
 p2p_status p2pi_honest_status(const p2pi_machine *machine);
 

@@ -126,7 +126,7 @@ make_hand(crew *c, size_t rank, p2pi_problem_of *problem_of)
     config.on_log = c->config->on_log ? on_log : NULL;
     config.on_health = c->config->on_health ? on_health : NULL;
     config.user = c;
-    if (problem_of != NULL)
+    if (problem_of != NULL && h->problem == NULL)
         P2P_TRY(p2pi_problem_from(problem_of, c->config->user, rank, &h->problem));
     config.problem = h->problem;
     P2P_TRY(p2pi_machine_new(&h->driver.machine, &config, setup));
@@ -209,12 +209,15 @@ run_threads(const p2p_node_config *config, const p2p_node_details *details, p2pi
     __attribute__((cleanup(clear_crew))) crew c = {
         .config = config, .details = details, .stop = stop ? stop : &own_stop, .lock = PTHREAD_MUTEX_INITIALIZER
     };
+    __attribute__((cleanup(p2p_problem_destroy))) p2p_problem *first = NULL;
     size_t sockets;
 
-    P2P_TRY(p2pi_swarm_layout(config->swarm));
+    P2P_TRY(p2pi_layout_in_process(config, problem_of, &first));
     c.count = p2p_topology_size(config->swarm->layout->topology);
     if ((c.hands = calloc(c.count, sizeof *c.hands)) == NULL)
         return p2pi_fail_memory("swarm", c.count * sizeof *c.hands);
+    c.hands[0].problem = first;
+    first = NULL;
     P2P_TRY(p2pi_board_for(&c.board, details->byzantine, config->swarm->layout->topology));
     sockets = c.count + 2 * p2p_topology_edges(config->swarm->layout->topology) + SPARE_SOCKETS;
     P2P_TRY(p2pi_zmq_context(&c.context, sockets, sockets));

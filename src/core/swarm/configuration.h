@@ -2,6 +2,7 @@
 #ifndef P2PI_CONFIGURATION_H
 #define P2PI_CONFIGURATION_H
 
+#include <p2popt/problem.h>
 #include <p2popt/swarm.h>
 #include <p2popt/unstable/spec_traits.h>
 
@@ -72,6 +73,12 @@ const p2p_option *p2pi_swarm_find(const char *setting);
 
 /** Returns true if the setting was given explicitly, and false if it has its default. */
 bool p2pi_swarm_is_given(const p2p_swarm *self, const char *setting);
+
+/**
+ * Let the default graph suit this problem, unless the layout exists. Only a swarm in one process may do so, because
+ * separate nodes must derive the same graph from the configuration alone.
+ */
+p2p_status p2pi_swarm_expect(p2p_swarm *self, const p2p_problem *problem);
 
 /** Build the layout, unless it exists. */
 p2p_status p2pi_swarm_layout(p2p_swarm *self);

@@ -43,12 +43,12 @@ candidates(const char *method)
     return listed;
 }
 
-/* Profiling asks for one vector per round, so it gets cold instead of its accelerated form acold. */
+/* Profiling asks for one vector per round, so it gets cold instead of the default. */
 START_TEST(a_profile_has_no_momentum)
 {
     choice.one_vector = _i;
     ck_ok(p2p_swarm_choose(swarm, &choice));
-    ck_assert_str_eq(p2p_swarm_get(swarm, "method"), _i ? "cold" : "acold");
+    ck_assert_str_eq(p2p_swarm_get(swarm, "method"), _i ? "cold" : "gossip-lbfgs");
 }
 END_TEST
 
@@ -71,8 +71,12 @@ START_TEST(a_description_has_the_defaults_of_the_choice)
         size_t nodes;
         const char *key, *value, *method, *topology;
     } rows[] = {
-        { 4, "seed", "1", "acold", "ring" },
-        { 5, "seed", "1", "acold", "exponential" },
+        { 4, "seed", "1", "gossip-lbfgs", "complete" },
+        { 9, "seed", "1", "gossip-lbfgs", "exponential" },
+        { 8, "topology", "ring", "gossip-lbfgs", "ring" },
+        { 4, "method", "acold", "acold", "ring" },
+        { 5, "second-order", "no", "acold", "exponential" },
+        { 4, "tolerance", "0", "acold", "ring" },
         { 48, "method", "acold", "acold", "exponential" },
         { 8, "method", "tree-lbfgs", "tree-lbfgs", "complete" },
         { 9, "method", "tree-lbfgs", "tree-lbfgs", "exponential" },
@@ -155,7 +159,7 @@ choice_suite(void)
     tcase_add_checked_fixture(tc, setup, teardown);
     tcase_add_loop_test(tc, a_profile_has_no_momentum, 0, 2);
     tcase_add_loop_test(tc, a_service_gets_no_method_that_ends_by_itself, 0, 2);
-    tcase_add_loop_test(tc, a_description_has_the_defaults_of_the_choice, 0, 10);
+    tcase_add_loop_test(tc, a_description_has_the_defaults_of_the_choice, 0, 14);
     tcase_add_test(tc, candidates_suit_the_problem);
     tcase_add_test(tc, a_named_method_gets_each_suitable_topology);
     tcase_add_test(tc, max_byzantine_follows_the_graph_and_keeps_a_given_method);

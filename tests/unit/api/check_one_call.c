@@ -772,8 +772,8 @@ static const struct {
     unsigned flags; /* as p2p_problem_flags reports them */
     const char *method;
 } defaults[] = {
-    { "seed", "1", 0, "acold:" },
-    { "method", "auto", 0, "acold:" },
+    { "seed", "1", 0, "gossip-lbfgs" },
+    { "method", "auto", 0, "gossip-lbfgs" },
     { "method", "auto", P2P_PROBLEM_VI, "cold-vi:" },
     { "method", "cold", 0, "cold:" },
     { "batch", "2", 0, "acold:" },

@@ -77,8 +77,11 @@ expect_all(const outcome *o)
 /* An exact method must come within 1e-9. An inexact one, such as dgd, may have twice its error without faults. */
 START_TEST(the_optimum_is_that_of_all)
 {
-    static const p2p_sim_links quiet = { .compute = 0.001 },
-                               rough = { .compute = 0.001, .churn = 12, .churn_every = 0.05, .churn_for = 0.1 };
+    /* Most rounds of tree-lbfgs have no gradient, so without a latency they would end before the faults do. */
+    const double latency = strcmp(methods[_i].method, "method=tree-lbfgs") == 0 ? 0.001 : 0;
+    const p2p_sim_links quiet = { .compute = 0.001 }, rough = {
+        .latency = latency, .compute = 0.001, .churn = 12, .churn_every = 0.05, .churn_for = 0.1
+    };
     p2p_swarm *s = swarm_of(8, KEYS(methods[_i].method, methods[_i].compressor, "topology=torus:rows=2,cols=4",
                                     "rounds=3000", "round-timeout=0.1"));
 

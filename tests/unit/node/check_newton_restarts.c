@@ -174,7 +174,9 @@ note_end(void *user, const p2p_report *report)
 static uint32_t
 solve(test_problem problem, p2p_sim_links links, int refused)
 {
-    p2p_swarm *s = swarm_of(NODES, (const char *const[]){ "topology=path", "tolerance=auto", "rounds=1000", NULL });
+    const char *method = problem == SPARSE_MINIMISATION ? "method=acold" : NULL;
+    p2p_swarm *s =
+        swarm_of(NODES, (const char *const[]){ "topology=path", "tolerance=auto", "rounds=1000", method, NULL });
 
     memset(&trial, 0, sizeof trial);
     trial.problem = problem;

@@ -8,6 +8,8 @@ Suite *spellings_suite(void);
 Suite *swarm_suite(void);
 Suite *termination_suite(void);
 Suite *tree_suite(void);
+Suite *gossip_lbfgs_suite(void);
+Suite *replicas_suite(void);
 Suite *link_state_suite(void);
 Suite *byzantine_suite(void);
 Suite *optimality_suite(void);
@@ -69,6 +71,8 @@ main(void)
         spellings_suite(),
         termination_suite(),
         tree_suite(),
+        gossip_lbfgs_suite(),
+        replicas_suite(),
         link_state_suite(),
         byzantine_suite(),
         sim_suite(),

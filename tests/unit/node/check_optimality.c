@@ -61,7 +61,7 @@ END_TEST
 START_TEST(a_check_survives_a_failure)
 {
     int present[6] = { 1, 1, 1, 1, 1, 1 };
-    p2p_swarm *s = swarm_of(6, KEYS("rounds=3000", "tolerance=1e-11"));
+    p2p_swarm *s = swarm_of(6, KEYS("method=acold", "rounds=3000", "tolerance=1e-11"));
     p2p_node_config config = config_of(s, &out);
     p2pi_sim_run *run;
 

@@ -118,11 +118,12 @@ static const char *const topologies[] = { "topology=ring", "topology=hypercube",
 static run_cost
 measure_on(int test, double compute, const char *setting)
 {
+    static const char *const methods[CLASSES] = { [MINIMISATION] = "method=acold", [SGD] = "method=acold:local=1" };
     const int kind = test % CLASSES;
 
     return measure(kind, compute,
                    KEYS(topologies[test / CLASSES], setting, kind == SGD ? "rounds=10" : "rounds=3000",
-                        "tolerance=auto", kind == SGD ? "method=acold:local=1" : NULL));
+                        "tolerance=auto", methods[kind]));
 }
 
 /*

@@ -486,7 +486,7 @@ static const p2p_sim_links usual = { .size = sizeof usual, .latency = 0.001, .co
 START_TEST(survivors_go_on_to_their_optimum)
 {
     const int present[8] = { 1, 1, 1, 0, 1, 1, 1, 1 };
-    p2p_swarm *s = swarm_of(8, KEYS("rounds=3000", "tolerance=1e-14"));
+    p2p_swarm *s = swarm_of(8, KEYS("method=acold", "rounds=3000", "tolerance=1e-14"));
     p2pi_sim_run *run = start(s, &usual);
 
     run_until(run, 0, 20);

@@ -108,7 +108,7 @@ START_TEST(defaults_and_values)
     p2p_swarm *s;
 
     ck_ok(p2p_swarm_new(&s));
-    ck_assert_str_eq(p2p_swarm_get(s, "method"), "acold");
+    ck_assert_str_eq(p2p_swarm_get(s, "method"), "gossip-lbfgs");
     ck_assert_str_eq(p2p_swarm_get(s, "dtype"), "f64");
     ck_assert_str_eq(p2p_swarm_get(s, "tolerance"), "auto");
     ck_ok(p2p_swarm_set(s, "rounds", "5"));

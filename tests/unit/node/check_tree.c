@@ -1,7 +1,7 @@
 /*
  * tree-lbfgs and its route in simulated swarms: trips, failures, verdicts and wrong messages.
  *
- * A trip is one iteration: the point travels down a spanning tree and the gradients come back, one level per round.
+ * A trip is one iteration: the gradients travel up a spanning tree and their sum comes back, one level per round.
  * With mu = 0.01, a tolerance t implies an error of at most sqrt(2 t / mu), which gives the limits 2e-7 for t = 1e-16
  * and 2e-5 for t = 1e-12.
  */
@@ -198,14 +198,15 @@ START_TEST(a_trip_takes_twice_the_radius)
         { "topology=path", 6 }, { "topology=ring", 6 }, { "topology=star", 2 }, { "topology=complete", 2 }
     };
 
-    begin(KEYS(cases[_i].topology, "tolerance=1e-16", "rounds=1000"));
+    scene.hides_mu = 1; /* so that the method has a verdict of its own */
+    begin(KEYS(cases[_i].topology, "tolerance=auto", "rounds=1000"));
     expect_optimum(NODES, 2e-7);
     ck_assert_uint_eq(look(0).round % cases[_i].rounds, 0);
     ck_assert_uint_le(look(0).round, 30 * cases[_i].rounds);
 }
 END_TEST
 
-/* The default graph is complete, so the check after the last trip takes one round each for POINT, GRADIENTS and END. */
+/* The checks use the declared mu. On the complete graph, the hand-over and the first check take a few rounds. */
 START_TEST(the_run_ends_soon_after_the_last_trip)
 {
     uint32_t round = 1;
@@ -220,7 +221,7 @@ START_TEST(the_run_ends_soon_after_the_last_trip)
                      P2P_MEASURE_NONE);
     while (p2pi_checker_verdict(p2pi_sim_run_machine(run, 0)->periodic_checks).found.measure == P2P_MEASURE_NONE)
         ck_assert(p2pi_sim_run_step(run));
-    ck_assert_uint_le(look(0).round, round + 3);
+    ck_assert_uint_le(look(0).round, round + 8);
 }
 END_TEST
 
@@ -243,7 +244,7 @@ count_bytes(void *user, const char *name, void *data, size_t bytes)
     return P2P_OK;
 }
 
-/* Apart from its budget, the method needs just under 15 vectors. */
+/* Apart from its budget, the method needs about 60 vectors. */
 START_TEST(a_budget_limits_the_memory)
 {
     static const size_t budgets[] = { 0, 100000 };
@@ -255,18 +256,18 @@ START_TEST(a_budget_limits_the_memory)
     begin(KEYS(method, "topology=star", "tolerance=1e-12", "rounds=5000"));
     run_to(1, 1);
     ck_ok(p2pi_engine_memory(p2pi_sim_run_machine(run, 1)->engine, count_bytes, &bytes));
-    ck_assert_uint_le(bytes, budgets[_i] + 16 * LONG_DIM * sizeof(double));
+    ck_assert_uint_le(bytes, budgets[_i] + 64 * LONG_DIM * sizeof(double));
     expect_optimum(NODES, 2e-5);
 }
 END_TEST
 
-/* Noisy gradients defeat a quasi-Newton method, so the log suggests one that tolerates them. */
-START_TEST(a_run_without_progress_names_acold)
+/* Noisy gradients defeat a quasi-Newton method, and the log says why. */
+START_TEST(noisy_gradients_give_no_success)
 {
     scene.noise = 1;
     begin(KEYS("topology=star", "tolerance=1e-12", "rounds=2000"));
     finish();
-    ck_log(&out, "use method acold");
+    ck_log(&out, "two gradients at the same point differ");
     ck_assert_int_eq(outcome_at(0), P2P_NOT_CONVERGED);
 }
 END_TEST
@@ -384,7 +385,7 @@ START_TEST(a_new_tree_keeps_the_point_and_the_curvature)
         run_to(0, look(0).round + 6);
     }
     ck_assert_double_lt(error_at(0, NODES), error);
-    ck_with_log(&out, strstr(out.log, "acold") == NULL, "%s", "one failure is no reason for advice");
+    ck_with_log(&out, strstr(out.log, "acold") == NULL, "%s", "one failure is no reason for a hand-over");
 }
 END_TEST
 
@@ -488,7 +489,7 @@ tree_suite(void)
     tcase_add_test(tc, the_run_ends_soon_after_the_last_trip);
     tcase_add_loop_test(tc, it_needs_no_constant_and_no_unit, 0, 4);
     tcase_add_loop_test(tc, a_budget_limits_the_memory, 0, 2);
-    tcase_add_test(tc, a_run_without_progress_names_acold);
+    tcase_add_test(tc, noisy_gradients_give_no_success);
     tcase_add_test(tc, probes_stay_near_the_point);
     tcase_add_test(tc, a_steep_start_does_not_throw_the_point_away);
     tcase_add_loop_test(tc, an_edge_fails_and_returns, 0, 6);

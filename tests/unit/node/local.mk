@@ -45,7 +45,8 @@ check_node_SOURCES = \
 	%D%/check_sketch_guards.c \
 	%D%/check_sketches.c \
 	%D%/check_short_faults.c %D%/check_sim.c %D%/check_slow_lines.c \
-	%D%/check_termination.c %D%/check_tree.c \
+	%D%/check_termination.c %D%/check_tree.c %D%/check_gossip_lbfgs.c \
+	%D%/check_replicas.c %D%/replica_pool.c %D%/replica_pool.h \
 	%D%/check_spellings.c %D%/check_swarm.c \
 	%D%/post_office.c \
 	%D%/post_office.h \

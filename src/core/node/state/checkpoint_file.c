@@ -141,7 +141,7 @@ check_file(const p2pi_checkpoint *self, const char *path, const uint8_t *bytes, 
         return p2p_fail(
             P2P_EREFUSED,
             "%s: offset %d: written by a run with other settings: name, method, search, compressor, aggregator, "
-            "problem, layers, topology, shard, batch, channel, seed, dtype and release must be unchanged",
+            "problem, layers, topology, shard, batch, channel, seed and dtype must be unchanged",
             path, AT_FINGERPRINT);
     if (header_field(bytes, AT_NODE, 4) != self->node)
         return p2p_fail(P2P_EREFUSED, "%s: offset %d: written by node %llu: expected node %u", path, AT_NODE,

@@ -1,6 +1,6 @@
 /*
  * The memory of L-BFGS: pairs of a step s and the resulting change y of the gradient, which define an approximation H
- * of the inverse Hessian. The method tree-lbfgs and the descent attempts of the convergence checks share it.
+ * of the inverse Hessian. The method gossip-lbfgs and the descent attempts of the convergence checks share it.
  *
  * Source: Liu, Nocedal, "On the limited memory BFGS method for large scale optimization", Math. Program. 45, 1989.
  */

@@ -1,7 +1,7 @@
 /*
  * Low-rank approximation of a Hessian that is too large to send. The sketch V V' + c I keeps the steepest directions
  * in V and represents all others by one curvature c, the level. Sketches are added by concatenating their columns and
- * truncating to the leading singular vectors. The convergence checks and tree-lbfgs both use them.
+ * truncating to the leading singular vectors. The convergence checks and gossip-lbfgs both use them.
  */
 #ifndef P2PI_HESSIAN_SKETCH_H
 #define P2PI_HESSIAN_SKETCH_H

@@ -1,5 +1,5 @@
 /*
- * Encodes and validates the fields of Hessian sketches and tree-lbfgs messages (message_fields.h).
+ * Encodes and validates the fields of Hessian sketches and gossip-lbfgs messages (message_fields.h).
  *
  * Integers are little-endian, and a real is encoded as the leading bits of its double without the sign bit.
  */
@@ -21,6 +21,15 @@ p2pi_field_put(uint8_t *out, uint64_t value, size_t bytes)
     for (size_t i = 0; i < bytes; i++)
         *out++ = (uint8_t)(value >> 8 * i);
     return out;
+}
+
+uint8_t *
+p2pi_field_put_double(uint8_t *out, double value)
+{
+    uint64_t bits;
+
+    memcpy(&bits, &value, sizeof bits);
+    return p2pi_field_put(out, bits, sizeof bits);
 }
 
 uint8_t *
@@ -59,6 +68,16 @@ p2pi_field_take(p2pi_field_reader *in, size_t bytes)
     for (size_t i = 0; i < bytes; i++)
         value |= (uint64_t)*in->at++ << 8 * i;
     in->left -= bytes;
+    return value;
+}
+
+double
+p2pi_field_take_double(p2pi_field_reader *in)
+{
+    const uint64_t bits = p2pi_field_take(in, sizeof bits);
+    double value;
+
+    memcpy(&value, &bits, sizeof value);
     return value;
 }
 

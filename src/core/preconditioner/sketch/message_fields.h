@@ -1,6 +1,7 @@
 /*
- * Compact encoding of the integers, reals and vectors in Hessian sketches, in the other tree-lbfgs messages and in the sums of descent attempts. Input from a peer is untrusted, so every field is validated. The first invalid field sets `has_failed`, after which the
- * reader returns only zeros.
+ * Compact encoding of the integers, reals and vectors in Hessian sketches, in the messages of gossip-lbfgs and in the
+ * sums of descent attempts. Input from a peer is untrusted, so every field is validated. The first invalid field sets
+ * `has_failed`, after which the reader returns only zeros.
  */
 #ifndef P2PI_MESSAGE_FIELDS_H
 #define P2PI_MESSAGE_FIELDS_H
@@ -25,6 +26,8 @@ typedef struct {
 /* ---- These functions return the end of their field */
 
 uint8_t *p2pi_field_put(uint8_t *out, uint64_t value, size_t bytes);
+/** Any double, exactly. Its reader must validate it. */
+uint8_t *p2pi_field_put_double(uint8_t *out, double value);
 /** The real is rounded up, so a bound stays a bound. */
 uint8_t *p2pi_field_put_real(uint8_t *out, double value, p2pi_precision bytes);
 /** Round v as p2p_grid_encode does. */
@@ -33,6 +36,7 @@ uint8_t *p2pi_field_put_vector(uint8_t *out, p2p_vec v, double spacing);
 uint8_t *p2pi_field_put_innovation(uint8_t *out, p2p_vec v, p2p_vec reference, double spacing, p2p_vec work);
 
 uint64_t p2pi_field_take(p2pi_field_reader *in, size_t bytes);
+double p2pi_field_take_double(p2pi_field_reader *in);
 double p2pi_field_take_real(p2pi_field_reader *in, p2pi_precision bytes);
 void p2pi_field_take_vector(p2pi_field_reader *in, p2p_vec v);
 /** Add an innovation to the reference, which then equals that of the sender. */

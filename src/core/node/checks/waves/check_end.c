@@ -154,6 +154,26 @@ p2pi_check_begin_end(p2pi_checker *self, const p2pi_check_result *result)
         self->s->result.flags |= P2PI_HAD_STANDBY;
 }
 
+void
+p2pi_checker_end_with(p2pi_checker *self, const p2pi_verdict *v)
+{
+    const p2pi_check_id id = self->s->evaluated;
+    const p2pi_check_result result = { .timestamp = id.timestamp,
+                                       .point_digest = id.point_digest,
+                                       .bound = v->bound,
+                                       .value = v->value,
+                                       .nodes = (uint32_t)v->nodes,
+                                       .flags = isnan(self->node->values->tolerance) ? P2PI_IS_PRECISE : 0,
+                                       .findings = v->found };
+
+    if (self->s->wave == P2PI_WAVE_END || id.point_digest != p2pi_check_digest(v->point) ||
+        p2pi_check_is_outdated(self, id.timestamp))
+        return;
+    memset(self->missing, 0, p2pi_rank_set_bytes(self->node));
+    self->s->check = id;
+    adopt_end(self, &result, 0);
+}
+
 static void
 accept_point(p2pi_checker *self)
 {

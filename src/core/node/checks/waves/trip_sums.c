@@ -1,5 +1,5 @@
 /*
- * Innovation compression for the gradient sums of a descent attempt (descent_attempts.h), with the code of tree-lbfgs.
+ * Innovation compression for the gradient sums of a descent attempt (descent_attempts.h), with the code of gossip-lbfgs.
  * Both ends of a tree edge keep the sum that last crossed it as a reference, and the child sends only the change,
  * rounded to the grid that the root has chosen. The entries are first multiplied by the scales of the preconditioner,
  * so that one grid suits them whatever their units. No verdict rests on such a sum.

@@ -1,0 +1,243 @@
+/* Learns and applies the initial matrix of L-BFGS (sketched_inverse.h). The constants were chosen empirically. */
+#include "core/lbfgs/sketched_inverse.h"
+
+#include "core/base/numeric/inline_math.h"
+#include "core/base/numeric/ordering.h"
+
+#include <math.h>
+
+/* One pair raises an entry of the diagonal by at most this factor, because it has seen only one direction. */
+enum { GROWTH_MAX = 10 };
+/* A measured diagonal is taken if mean(r) mean(1 / r) reaches this, for its ratios r to the present one. */
+enum { SPREAD_MIN = 4 };
+/* Its entries within this factor of the median become equal, because noise would destroy clusters of eigenvalues. */
+static const double SLACK = 2.5;
+/* None exceeds the median by more than this, because an entry that is flat here may be steep nearby. */
+static const double FLATNESS_MAX = 1e6;
+/* Magnitudes with a standard deviation above so many octaves are units. Normal variates have 1.6. */
+enum { UNIT_OCTAVES = 3 };
+/* No scale is guessed further than this from the mean, so that a diagonal sketch can still correct it. */
+enum { OCTAVES_MAX = 16 };
+/* c is at least this share of the steepest column, or I / c - W W' would lose all of its digits. */
+static const double LEVEL_SHARE_MIN = 1e-12;
+/* It stays positive for a function without curvature. */
+static const double LEVEL_MIN = 1e-100;
+/* The trace is a difference too. Below this share of 1 / c, it may be only rounding errors. */
+static const double TRACE_SHARE_MIN = 1e-6;
+
+void
+p2pi_inverse_init(p2pi_sketched_inverse *self, const double *scales, size_t columns, p2pi_lbfgs_memory *memory)
+{
+    self->head = p2pi_lbfgs_bytes(memory, "inverse", sizeof *self->head);
+    self->t = p2pi_lbfgs_vectors(memory, "inverse.scales", 1);
+    self->diagonal = p2pi_lbfgs_vectors(memory, "inverse.diagonal", 1);
+    self->is_free = p2pi_lbfgs_vectors(memory, "inverse.free", 1);
+    self->columns = p2pi_lbfgs_vectors(memory, "inverse.columns", columns);
+    self->factors = p2pi_lbfgs_vectors(memory, "inverse.factors", columns);
+    self->work = p2pi_lbfgs_vectors(memory, NULL, 1);
+    for (size_t k = 0; !memory->has_failed && k < memory->dim; k++)
+        p2pi_doubles_of(self->diagonal)[k] = scales != NULL ? scales[k] * scales[k] : 1;
+}
+
+void
+p2pi_inverse_rescale(p2pi_sketched_inverse *self)
+{
+    const double *diagonal = self->diagonal.data;
+    double *t = self->t.data;
+
+    for (size_t k = 0; k < self->t.dim; k++)
+        t[k] = sqrt(diagonal[k]);
+}
+
+void
+p2pi_inverse_restart(p2pi_sketched_inverse *self)
+{
+    *self->head = (p2pi_inverse_head){ .level = 1, .gamma = 1 };
+    p2pi_inverse_rescale(self);
+    p2p_vec_fill(self->is_free, 1);
+}
+
+/* ---- products */
+
+/* out = a b, entry by entry. */
+static void
+multiply(p2p_vec out, p2p_vec a, p2p_vec b)
+{
+    const double *left = a.data, *right = b.data;
+    double *product = out.data;
+
+    for (size_t k = 0; k < out.dim; k++)
+        product[k] = left[k] * right[k];
+}
+
+double
+p2pi_inverse_gradient_norm(const p2pi_sketched_inverse *self, p2p_vec g)
+{
+    multiply(self->work, g, self->t);
+    return p2pi_length(self->work);
+}
+
+double
+p2pi_inverse_step_norm(const p2pi_sketched_inverse *self, p2p_vec s)
+{
+    const double *t = self->t.data, *entries = s.data;
+    double *scaled = self->work.data;
+
+    for (size_t k = 0; k < s.dim; k++)
+        scaled[k] = entries[k] / t[k];
+    return p2pi_length(self->work);
+}
+
+/* out = (I / c - W W') v, with the first `count` columns of W. */
+static void
+invert(const p2pi_sketched_inverse *self, size_t count, p2p_vec v, p2p_vec out)
+{
+    p2pi_assign(out, v);
+    p2p_vec_scale(out, 1 / self->head->level);
+    for (size_t j = 0; j < count; j++)
+        p2pi_add(out, -p2pi_inner(p2pi_nth(self->factors, j), v), p2pi_nth(self->factors, j));
+}
+
+/* Each column of V is one Sherman-Morrison update. */
+void
+p2pi_inverse_factorise(p2pi_sketched_inverse *self)
+{
+    for (size_t j = 0; j < self->head->columns; j++) {
+        const p2p_vec w = p2pi_nth(self->factors, j);
+
+        multiply(self->work, p2pi_nth(self->columns, j), self->is_free);
+        invert(self, j, self->work, w);
+        p2p_vec_scale(w, 1 / sqrt(1 + fabs(p2pi_inner(w, self->work))));
+    }
+}
+
+void
+p2pi_inverse_apply(const void *inverse, p2p_vec v)
+{
+    const p2pi_sketched_inverse *self = inverse;
+
+    multiply(self->work, v, self->t);
+    multiply(self->work, self->work, self->is_free);
+    invert(self, self->head->columns, self->work, v);
+    multiply(v, v, self->t);
+    p2p_vec_scale(v, self->head->gamma);
+}
+
+double
+p2pi_inverse_trace(const p2pi_sketched_inverse *self)
+{
+    const p2pi_inverse_head *h = self->head;
+    double trace = p2pi_inner(self->is_free, self->is_free) / h->level;
+
+    for (size_t j = 0; j < h->columns; j++)
+        trace -= p2pi_inner(p2pi_nth(self->factors, j), p2pi_nth(self->factors, j));
+    return h->gamma * fmax(trace, TRACE_SHARE_MIN / h->level);
+}
+
+/* ---- learning */
+
+void
+p2pi_inverse_take_magnitudes(p2pi_sketched_inverse *self, p2p_vec x)
+{
+    const double *entries = x.data;
+    double count = 0, sum = 0, squares = 0;
+
+    for (size_t k = 0; k < x.dim; k++)
+        if (entries[k] != 0) {
+            const double octave = ilogb(entries[k]);
+
+            count++;
+            sum += octave;
+            squares += octave * octave;
+        }
+    if (count * squares - sum * sum <= UNIT_OCTAVES * UNIT_OCTAVES * count * count)
+        return;
+    for (size_t k = 0; k < x.dim; k++) {
+        const double octaves = entries[k] != 0 ? ilogb(entries[k]) - rint(sum / count) : 0;
+
+        p2pi_doubles_of(self->diagonal)[k] = ldexp(1, 2 * (int)fmax(-OCTAVES_MAX, fmin(octaves, OCTAVES_MAX)));
+    }
+}
+
+void
+p2pi_inverse_take_sketch(p2pi_sketched_inverse *self, const p2pi_hessian_sketch *sum, size_t nodes)
+{
+    p2pi_inverse_head *h = self->head;
+    double steepest = 0;
+
+    h->has_sketch = true;
+    h->columns = sum->head->count;
+    for (size_t j = 0; j < h->columns; j++) {
+        const p2p_vec v = p2pi_nth(self->columns, j);
+
+        p2pi_assign(v, p2pi_nth(sum->columns, j));
+        p2p_vec_scale(v, 1 / sqrt((double)nodes));
+        steepest = fmax(steepest, p2pi_inner(v, v));
+    }
+    h->level = fmax(fmax(sum->head->level / (double)nodes, LEVEL_SHARE_MIN * steepest), LEVEL_MIN);
+    h->gamma = 1;
+}
+
+/*
+ * The diagonal of the BFGS update, rescaled to fit the pair. Source: Gilbert, Lemarechal, "Some numerical experiments
+ * with variable-storage quasi-Newton algorithms", Math. Program. 45, 1989.
+ */
+void
+p2pi_inverse_take_pair(p2pi_sketched_inverse *self, p2p_vec s, p2p_vec y, double sy)
+{
+    const double *step = s.data, *change = y.data, *is_free = self->is_free.data;
+    double *d = self->diagonal.data, *squares = self->work.data, ydy = 0, sbs = 0, after = 0;
+
+    for (size_t k = 0; k < s.dim; k++) {
+        squares[k] = is_free[k] * change[k] * change[k] / sy;
+        ydy += squares[k] * d[k];
+        sbs += step[k] * step[k] / sy / d[k];
+    }
+    if (!isnormal(ydy * sbs))
+        return;
+    for (size_t k = 0; k < s.dim; k++) {
+        const double b = ydy / d[k];
+
+        d[k] = 1 / p2pi_fmax(b + squares[k] - b * step[k] * b * step[k] / sy / (ydy * sbs), b / GROWTH_MAX);
+        after += squares[k] * d[k];
+    }
+    if (isnormal(after))
+        p2p_vec_scale(self->diagonal, 1 / after);
+}
+
+/* Turn the curvatures into a diagonal, with 0 where there is none. Returns the median of the others, or 0. */
+static double
+invert_curvatures(const p2pi_sketched_inverse *self, p2p_vec sum, size_t nodes)
+{
+    const double *t = self->t.data;
+    double *c = sum.data, *sorted = self->work.data;
+    size_t count = 0;
+
+    for (size_t k = 0; k < sum.dim; k++)
+        if (c[k] > 0)
+            sorted[count++] = c[k] = t[k] * t[k] * (double)nodes / c[k];
+    p2pi_sort(count, sorted);
+    return count > 0 ? sorted[count / 2] : 0;
+}
+
+bool
+p2pi_inverse_take_curvatures(p2pi_sketched_inverse *self, p2p_vec sum, size_t nodes)
+{
+    const double median = invert_curvatures(self, sum, nodes), *d = self->diagonal.data;
+    double *next = sum.data, ratios = 0, inverses = 0;
+
+    if (!isnormal(median))
+        return false;
+    for (size_t k = 0; k < sum.dim; k++) {
+        const double own = next[k] > 0 ? fmin(next[k], FLATNESS_MAX * median) : median;
+
+        next[k] = own < SLACK * median && median < SLACK * own ? median : own;
+        ratios += next[k] / d[k] / (double)sum.dim;
+        inverses += d[k] / next[k] / (double)sum.dim;
+    }
+    if (!(ratios * inverses >= SPREAD_MIN))
+        return false;
+    p2pi_assign(self->diagonal, sum);
+    *self->head = (p2pi_inverse_head){ .level = 1, .gamma = 1, .has_measured_scales = true };
+    return true;
+}
