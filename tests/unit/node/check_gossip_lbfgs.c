@@ -235,6 +235,21 @@ START_TEST(a_node_that_returns_after_the_hand_over_follows_it)
 }
 END_TEST
 
+/* A single site would be awaited for 512 rounds. */
+START_TEST(two_absent_sites_are_not_awaited)
+{
+    begin(KEYS("topology=complete"));
+    run_to(0, 5);
+    p2pi_sim_run_kill(run, 1);
+    p2pi_sim_run_kill(run, 2);
+    run_to(0, 40);
+    ck_log(&out, "acold takes over");
+    ck_ok(p2pi_sim_run_revive(run, 1));
+    ck_ok(p2pi_sim_run_revive(run, 2));
+    expect_optimum(NODES, true);
+}
+END_TEST
+
 START_TEST(the_others_finish_without_a_lost_site)
 {
     begin(KEYS("return-timeout=0", "rounds=200"));
@@ -320,6 +335,7 @@ gossip_lbfgs_suite(void)
     tcase_add_test(tc, an_invalid_entry_is_charged_to_its_origin);
     tcase_add_loop_test(tc, one_restart_needs_no_hand_over, 0, 12);
     tcase_add_loop_test(tc, a_node_that_returns_after_the_hand_over_follows_it, 0, 2);
+    tcase_add_test(tc, two_absent_sites_are_not_awaited);
     tcase_add_test(tc, the_others_finish_without_a_lost_site);
     tcase_add_test(tc, the_counts_continue_through_the_hand_over);
     tcase_add_loop_test(tc, a_swarm_resumes_from_any_round, 0, 2);
