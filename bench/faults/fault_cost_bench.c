@@ -1,5 +1,5 @@
 /*
- * Seconds and bytes up to the verdict under each kind of fault, for the default method and for tree-lbfgs. The yardstick
+ * Seconds and bytes up to the verdict under each kind of fault, for acold and for gossip-lbfgs. The yardstick
  * is the run of that method without a fault.
  *
  * Usage: fault_cost_bench [--mixed] DATA SEED NODES... SEED determines the quantisation noise and the random
@@ -185,7 +185,7 @@ report_kinds(const char *run, const char *size, const fault_cost *cost, const fa
         }
 }
 
-/* tree-lbfgs has no straggler timeout. */
+/* gossip-lbfgs has no straggler timeout. */
 static void
 compare(const char *data, const char *seed, size_t nodes, const char *method, bool has_patience, bool only_mixed)
 {
@@ -223,7 +223,7 @@ main(int argc, char **argv)
     for (int k = data + 2; k < argc; k++) {
         compare(argv[data], argv[data + 1], strtoul(argv[k], NULL, 10), "acold", true, only_mixed);
         if (!only_mixed)
-            compare(argv[data], argv[data + 1], strtoul(argv[k], NULL, 10), "tree-lbfgs", false, false);
+            compare(argv[data], argv[data + 1], strtoul(argv[k], NULL, 10), "gossip-lbfgs", false, false);
     }
     return 0;
 }
