@@ -306,7 +306,7 @@ judge_point(p2pi_lbfgs_verdict *self, const p2pi_trip_numbers *sums, double node
     move_anchor(self, sums->size / nodes);
     p->settled = has_settled(self) ? p->settled + 1 : 0;
     p->seems_zero = point + h->error <= ERROR_SHARE * sqrt(epsilon_of(self)) * h->size;
-    p->is_lopsided = self->test->curvatures.dim > 0 && is_lopsided(self->model);
+    p->is_lopsided = self->test->curvatures.dim > 0 && !p->seems_zero && is_lopsided(self->model);
     p->is_exhausted |= is_noise || (p->seems_zero && !p2pi_problem_is_built_in(self->problem));
     if (p->is_exhausted)
         return;
