@@ -118,7 +118,7 @@ def test_the_bound_includes_the_rounding_of_the_gradient(l2, l1, rows, method):
 @pytest.mark.parametrize(
     "limit, feature, settings",
     [
-        (2048, "a dense Hessian", {}),
+        (2048, "a dense Hessian", {"method": "acold"}),
         (128, "an error estimate", {"method": "gt"}),
         (128, "a certified error", {"max_byzantine": 1, "tol": 1e-30, "set": "box:lo=-100,hi=100"}),
     ],

@@ -160,12 +160,12 @@ def test_only_a_hard_problem_with_consent_requests_a_matrix(solve, ridge, second
     assert "too dense" not in caplog.text
 
 
-@pytest.mark.parametrize("solve", [solve_vi, minimize])
-def test_the_nodes_refuse_a_dense_matrix(solve, caplog):
+@pytest.mark.parametrize("solve, settings", [(solve_vi, {}), (minimize, {"method": "acold"})])
+def test_the_nodes_refuse_a_dense_matrix(solve, settings, caplog):
     caplog.set_level("DEBUG")
     rng = np.random.default_rng(0)
     spectrum = rng.permutation(np.geomspace(1e-4, 1, 1025))
-    solve(lambda x: np.fft.irfft(spectrum * np.fft.rfft(x)), rng.normal(size=2048), 200)
+    solve(lambda x: np.fft.irfft(spectrum * np.fft.rfft(x)), rng.normal(size=2048), 200, **settings)
     assert caplog.text.count("beginning a Newton attempt") == caplog.text.count("could not afford its Jacobian") > 0
     assert caplog.text.count("too dense for a Newton restart") == 1
 

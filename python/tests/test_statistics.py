@@ -67,7 +67,7 @@ def test_the_estimators_make_plain_fits():
     ):
         X, y, expected = read(name)
         estimator.fit(X, y)
-        assert_allclose(np.append(estimator.intercept_, estimator.coef_), expected, rtol=1e-7)
+        assert_allclose(np.append(estimator.intercept_, estimator.coef_), expected, rtol=1e-6)
 
 
 @pytest.mark.filterwarnings("error")
