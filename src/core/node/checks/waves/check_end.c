@@ -166,7 +166,7 @@ p2pi_checker_end_with(p2pi_checker *self, const p2pi_verdict *v)
                                        .flags = isnan(self->node->values->tolerance) ? P2PI_IS_PRECISE : 0,
                                        .findings = v->found };
 
-    if (self->s->wave == P2PI_WAVE_END || id.point_digest != p2pi_check_digest(v->point) ||
+    if (self->s->wave != P2PI_NO_WAVE || id.point_digest != p2pi_check_digest(v->point) ||
         p2pi_check_is_outdated(self, id.timestamp))
         return;
     memset(self->missing, 0, p2pi_rank_set_bytes(self->node));

@@ -98,7 +98,8 @@ p2pi_checker_hold_point(p2pi_checker *self, p2p_view x)
 {
     const p2pi_check_id id = { .timestamp = UINT64_C(1) << 32, .point_digest = p2pi_check_digest(x) };
 
-    if (self->s->wave == P2PI_WAVE_END || self->s->evaluated.point_digest == id.point_digest)
+    /* A new root may have begun checks, which own the point. */
+    if (self->s->wave != P2PI_NO_WAVE || self->s->evaluated.point_digest == id.point_digest)
         return P2P_OK;
     p2p_vec_copy(self->point, x);
     self->s->evaluated = id;
