@@ -215,6 +215,7 @@ static const struct {
     { "g.txt", KITE, "p;1", "from,to,length\n,,(km)\np;1,q,2\np;1,r,3\nq,r,4\nr,s,5\nTotal,,14\n" },
     { "g.txt", KITE, NULL, ";1;1;\n;;1;\n;;;1\n;;;\n" },
     { "g.txt", KITE, "K\u00f6ln", "K\u00f6ln,Ulm\nKo\u0308ln,Hof\u00a0\nULM,Hof\nhof,Kiel\n" },
+    { "g.txt", "0-1 0-2 1-2", NULL, "0,1,5,fibre\n1,2,7,radio\n2,0,9,cable\n" },
     { "g.txt", KITE, "a", "a,b\nb,a,c\nc,a,d\n" },
     { "g.txt", KITE, "a", "graph { a -- A; a -- b; A -- b; b -- B }" },
     { "g.lgl", KITE, "a", "# a\nb 2\nc 3\n# b\nc 1\n# c\nd 1\n" },
@@ -243,6 +244,22 @@ START_TEST(files_of_other_tools_are_read)
     ck_assert_pstr_eq(p2p_topology_node_name(t, 0), of_tools[_i].first_name);
     ck_assert_str_eq(p2p_topology_mixing(t), "metropolis");
     p2p_topology_destroy(&t);
+}
+END_TEST
+
+static const char *const names_last[] = {
+    "a,b,c,d,\n0,1,1,0,a\n1,0,1,0,b\n1,1,0,1,c\n0,0,1,0,d\n",
+    "a,b,c,d\n0,1,1,0,a\n1,0,1,0,b\n1,1,0,1,c\n0,0,1,0,d\n",
+    "Links\n\na;b;c;d;site\n;1;1;;a\n1;;1;;b\n1;1;;1;c\n;;1;;d\n",
+    "0 2 3 0 a\n2 0 1 0 b\n3 1 0 1 c\n0 0 1 0 d\n",
+};
+
+START_TEST(a_matrix_with_names_in_its_last_column_is_refused)
+{
+    p2p_topology *t;
+
+    ck_fails(p2p_topology_read(&t, put("g.txt", names_last[_i]), NULL, 0), P2P_EPARSE,
+             "move them to the first column");
 }
 END_TEST
 
@@ -686,6 +703,8 @@ graph_files_suite(void)
     tcase_add_test(tc, edge_lists_carry_weights);
     tcase_add_loop_test(tc, bad_edge_lists_are_refused, 0, sizeof bad_lists / sizeof *bad_lists);
     tcase_add_loop_test(tc, files_of_other_tools_are_read, 0, sizeof of_tools / sizeof *of_tools);
+    tcase_add_loop_test(tc, a_matrix_with_names_in_its_last_column_is_refused, 0,
+                        sizeof names_last / sizeof *names_last);
     tcase_add_loop_test(tc, truncated_files_do_no_harm, 0, sizeof of_tools / sizeof *of_tools);
     tcase_add_loop_test(tc, weights_are_used_only_on_request, 0, sizeof with_weights / sizeof *with_weights);
     tcase_add_loop_test(tc, names_that_may_be_split_cause_a_notice, 0, sizeof with_blanks / sizeof *with_blanks);

@@ -62,6 +62,31 @@ is_matrix(const shape *s, p2pi_graph_line first)
     return is_square && !s->words && !(s->diagonal && s->above_one);
 }
 
+/*
+ * Returns true if the rows are a square of numbers or empty cells, each followed by a name. That may be a matrix, but
+ * also an edge list with a column of remarks.
+ */
+static bool
+has_names_last(p2pi_graph_line line, size_t rows)
+{
+    bool above_one = false, diagonal = false;
+
+    for (size_t row = 0; p2pi_graph_next_row(&line); row++) {
+        if (p2pi_graph_width(line) != rows + 1)
+            return false;
+        for (size_t column = 0; column <= rows; column++) {
+            const p2pi_span field = p2pi_graph_field(&line);
+            const double value = p2pi_graph_number(field);
+
+            if ((field.len > 0 && isnan(value)) != (column == rows))
+                return false;
+            above_one |= value > 1;
+            diagonal |= column == row && fabs(value) > 0;
+        }
+    }
+    return rows > 2 && !(diagonal && above_one);
+}
+
 /* Returns true if exactly one later line begins with the node, and that line has the neighbour. */
 static bool
 lists(p2pi_graph_line line, p2pi_span node, p2pi_span neighbour)
@@ -114,7 +139,8 @@ static void
 parse_by_shape(p2pi_graph_reader *graph, p2pi_span text)
 {
     const shape s = shape_of(text);
-    p2pi_graph_line first = { .rest = text };
+    const p2pi_graph_line start = { .rest = text };
+    p2pi_graph_line first = start;
 
     p2pi_graph_next_row(&first);
     if (s.multiline)
@@ -123,6 +149,9 @@ parse_by_shape(p2pi_graph_reader *graph, p2pi_span text)
         p2pi_adjacency_list_parse(graph, text);
     else if (has_ending(graph, ".lgl") || (s.widest == 1 && text.at[0] == '#'))
         p2pi_lgl_parse(graph, text);
+    else if (has_names_last(start, s.rows) || has_names_last(first, s.rows - 1))
+        p2pi_graph_fail(graph, "the last column seems to have the names of a matrix: move them to the first column, "
+                               "or use the extension .edges for an edge list");
     else if (is_matrix(&s, first)) {
         p2pi_edges_note(graph->out, "read as an adjacency matrix (the extension .edges selects an edge list)");
         p2pi_adjacency_matrix_parse(graph, text);
