@@ -32,9 +32,9 @@ find_member(const p2p_swarm *swarm, const char *word, size_t *rank)
     *rank = strtoul(word, NULL, 10);
     if (word[0] != '\0' && word[strspn(word, "0123456789")] == '\0')
         return P2P_OK;
-    for (*rank = 0; *rank < p2p_swarm_size(swarm); ++*rank)
-        if (p2p_swarm_node_name(swarm, *rank) != NULL && strcmp(p2p_swarm_node_name(swarm, *rank), word) == 0)
-            return P2P_OK;
+    *rank = p2p_swarm_find_name(swarm, word);
+    if (*rank != SIZE_MAX)
+        return P2P_OK;
     return p2p_fail(P2P_EINVAL, "--remove %s: expected the name or the rank of a member", word);
 }
 

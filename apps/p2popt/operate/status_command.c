@@ -212,13 +212,11 @@ print_table(const json_t *status, bool shows_all)
 static p2p_status
 find_endpoint(const p2p_swarm *swarm, const char *swarm_file, const char *site, const char **endpoint)
 {
-    for (size_t rank = 0; rank < p2p_swarm_size(swarm); rank++) {
-        const char *name = p2p_swarm_node_name(swarm, rank);
+    const size_t rank = p2p_swarm_find_name(swarm, site);
 
-        *endpoint = p2p_swarm_endpoint(swarm, rank);
-        if (*endpoint != NULL && strcmp(site, name != NULL ? name : *endpoint) == 0)
-            return P2P_OK;
-    }
+    *endpoint = rank != SIZE_MAX ? p2p_swarm_endpoint(swarm, rank) : NULL;
+    if (*endpoint != NULL)
+        return P2P_OK;
     *endpoint = site;
     if (strchr(site, ':') != NULL)
         return P2P_OK;

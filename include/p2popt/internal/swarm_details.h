@@ -131,6 +131,12 @@ P2P_API const char *p2p_swarm_signing_key(const p2p_swarm *self, size_t rank);
 /** Return a node's name, or NULL if it has none. */
 P2P_API const char *p2p_swarm_node_name(const p2p_swarm *self, size_t rank);
 
+/**
+ * Return the rank of the node with a name that a user has typed, or SIZE_MAX. If no name has the same bytes, letter
+ * case and the Unicode normal form are ignored, provided that only one node matches.
+ */
+P2P_API size_t p2p_swarm_find_name(const p2p_swarm *self, const char *name);
+
 /** The text of p2p_swarm_label. */
 typedef struct {
     char s[P2P_NAME_MAX + 32];

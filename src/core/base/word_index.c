@@ -178,16 +178,30 @@ p2pi_word_index_find(const p2pi_word_index *self, const char *word)
 }
 
 size_t
-p2pi_word_among(const char *word, const char *const *list, size_t count)
+p2pi_word_search(const char *word, const char *(*entry)(const void *list, size_t i), const void *list, size_t count)
 {
     twin_choice best = { 0 };
 
     for (size_t i = 0; i < count; i++) {
-        if (list[i] == NULL || !p2pi_words_match(word, list[i]))
+        const char *text = entry(list, i);
+
+        if (text == NULL || !p2pi_words_match(word, text))
             continue;
-        if (strcmp(word, list[i]) == 0)
+        if (strcmp(word, text) == 0)
             return i;
-        offer(&best, word, list[i], i);
+        offer(&best, word, text, i);
     }
     return chosen(&best);
+}
+
+static const char *
+array_entry(const void *list, size_t i)
+{
+    return ((const char *const *)list)[i];
+}
+
+size_t
+p2pi_word_among(const char *word, const char *const *list, size_t count)
+{
+    return p2pi_word_search(word, array_entry, list, count);
 }

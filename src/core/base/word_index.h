@@ -33,5 +33,8 @@ size_t p2pi_word_index_find(const p2pi_word_index *self, const char *word);
 
 /** The same rule for a single search in a list, whose entries may be NULL. */
 size_t p2pi_word_among(const char *word, const char *const *list, size_t count);
+/** The same for a list whose entries a function returns. */
+size_t p2pi_word_search(const char *word, const char *(*entry)(const void *list, size_t i), const void *list,
+                        size_t count);
 
 #endif

@@ -1,5 +1,6 @@
 /* The endpoints, public keys and names of the current members in a configuration. */
 #include "core/base/host.h"
+#include "core/base/word_index.h"
 #include "core/swarm/seats.h"
 
 #include <p2popt/internal/swarm_details.h>
@@ -80,6 +81,18 @@ const char *
 p2p_swarm_node_name(const p2p_swarm *self, size_t rank)
 {
     return unless_empty(member_at(self, rank).name);
+}
+
+static const char *
+name_of(const void *swarm, size_t rank)
+{
+    return p2p_swarm_node_name(swarm, rank);
+}
+
+size_t
+p2p_swarm_find_name(const p2p_swarm *self, const char *name)
+{
+    return p2pi_word_search(name, name_of, self, p2p_swarm_size(self));
 }
 
 const char *

@@ -7,6 +7,7 @@
 #include "core/base/fail.h"
 #include "core/base/file.h"
 #include "core/base/host.h"
+#include "core/base/words.h"
 #include "core/transport/endpoint.h"
 #include "core/wire/signing_keys.h"
 
@@ -254,7 +255,7 @@ p2pi_seats_check_unique(const p2p_swarm *swarm, const p2p_peer *record)
         p2pi_swarm_peer_record(swarm, seat, &other);
         if (p2pi_seats_is_empty(swarm, seat))
             continue;
-        const bool has_same_name = record->name[0] != '\0' && strcmp(record->name, other.name) == 0;
+        const bool has_same_name = record->name[0] != '\0' && p2pi_words_match(record->name, other.name);
         const bool has_same_endpoint =
             strcmp(record->endpoint, other.endpoint) == 0 && !p2pi_endpoint_is_outbound(record->endpoint);
         if (strcmp(record->public_key, other.public_key) == 0 || has_same_name || has_same_endpoint)

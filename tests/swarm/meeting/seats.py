@@ -239,7 +239,7 @@ def failed_sites():
     first.admit(late)
     reach_optimum(sites)
     assert [failed(site) for site in sites] == [[], [], []]
-    assert first.run("admit", "m", "--remove", "s1")[0] == 0
+    assert first.run("admit", "m", "--remove", "S1")[0] == 0
     sites.remove(second)
     reach_optimum(sites)
     restart(late)

@@ -320,6 +320,11 @@ START_TEST(nodes_have_names)
     ck_assert_str_eq(p2p_swarm_label(read, 1).s, "node 1 (K\xc3\xb6ln \"2\")");
     ck_ok(p2p_swarm_rank_of(read, KEY_B, &rank));
     ck_assert_uint_eq(rank, 1);
+    ck_assert_uint_eq(p2p_swarm_find_name(read, "KO\u0308LN\u00a0\"2\""), 1);
+    ck_assert_uint_eq(p2p_swarm_find_name(read, "Koln \"2\""), SIZE_MAX);
+    ck_ok(p2p_swarm_set_node_name(s, 0, "k\u00f6ln \"2\""));
+    ck_assert_uint_eq(p2p_swarm_find_name(s, "k\u00f6ln \"2\""), 0);
+    ck_assert_uint_eq(p2p_swarm_find_name(s, "K\u00d6LN \"2\""), SIZE_MAX);
     free(text);
     p2p_swarm_destroy(&read);
     p2p_swarm_destroy(&s);
