@@ -128,7 +128,8 @@ START_TEST(errors_say_what_is_allowed)
         { "scaled(ef14(topk),a=1)", "put the memory outside", P2P_EINVAL },
         { "ef14(qinf)", "ef14(scaled(C))", P2P_EINVAL },
         { "ef21(ef21(topk))", "cannot wrap another one with memory", P2P_EINVAL },
-        { "scaled(scaled(scaled(scaled(scaled(randk,a=1),a=1),a=1),a=1),a=1)", "nested compressors", P2P_EPARSE },
+        { "scaled(scaled(scaled(scaled(scaled(randk,a=1),a=1),a=1),a=1),a=1)", "more than 4 nested compressors",
+          P2P_EPARSE },
     };
     p2p_compressor *c = NULL;
 
