@@ -239,7 +239,7 @@ describe(const sweep *s, size_t combination, char key[LINE_SIZE])
     key[0] = '\0';
     for (size_t i = 0; i < s->count; i++)
         if (s->settings[i].count > 1)
-            append(key, LINE_SIZE, s->settings[i].value[value_of(s, i, combination)], "\t");
+            table_append_cell(key, LINE_SIZE, s->settings[i].value[value_of(s, i, combination)], "\t");
 }
 
 static p2p_status
@@ -336,7 +336,7 @@ add_result(sweep *s, size_t combination, const json_t *result, const char *note)
     for (const char *const *r = results; *r != NULL; r++)
         append_result(row, json_object_get(result, *r));
     append_ratio(row, result);
-    append(row, sizeof row, note, "");
+    table_append_cell(row, sizeof row, note, "");
     return add_row(s, row);
 }
 
@@ -349,8 +349,6 @@ take_outcome(void *s, const job_outcome *job)
     if (fgets(note, sizeof note, job->messages) == NULL)
         note[0] = '\0';
     note[strcspn(note, "\n")] = '\0';
-    for (char *tab = note; (tab = strchr(tab, '\t')) != NULL;)
-        *tab = ' ';
     return add_result(s, job->number, job->result, note);
 }
 

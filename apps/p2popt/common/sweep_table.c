@@ -5,6 +5,7 @@
 
 #include <ctype.h>
 #include <errno.h>
+#include <p2popt/internal/statistics.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
@@ -76,6 +77,31 @@ table_open(sweep_table *self, const char *path, const char *settings, const char
     if (st != P2P_OK)
         table_close(self);
     return st;
+}
+
+/* A spreadsheet removes the quotes around a cell, and a text with an apostrophe of its own must keep it. */
+static bool
+needs_apostrophe(const char *text)
+{
+    return p2p_csv_is_formula(text + strspn(text, "'\""));
+}
+
+void
+table_append_cell(char *row, size_t cap, const char *text, const char *behind)
+{
+    size_t length = strlen(row);
+
+    snprintf(row + length, cap - length, "%s%s", needs_apostrophe(text) ? "'" : "", text);
+    for (; row[length] != '\0'; length++)
+        if (strchr("\t\r\n", row[length]) != NULL)
+            row[length] = ' ';
+    snprintf(row + length, cap - length, "%s", behind);
+}
+
+const char *
+table_cell_text(const char *cell)
+{
+    return cell + (cell[0] == '\'' && needs_apostrophe(cell));
 }
 
 bool

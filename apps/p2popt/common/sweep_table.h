@@ -25,6 +25,11 @@ typedef struct {
  */
 p2p_status table_open(sweep_table *self, const char *path, const char *settings, const char *columns);
 
+/** Append a text to a row as one cell, and then `behind`. An apostrophe keeps the text from becoming a formula. */
+void table_append_cell(char *row, size_t cap, const char *text, const char *behind);
+/** Skip that apostrophe. */
+const char *table_cell_text(const char *cell);
+
 /** Whether there is a row that begins with key, which ends in a tab, or is empty where no setting varies. */
 bool table_has(const sweep_table *self, const char *key);
 

@@ -202,12 +202,13 @@ label_row(char label[LABEL_SIZE], const char *columns, char *row)
 
     while (strncmp(columns, "end\t", 4) != 0) {
         const int name = (int)strcspn(columns, "\t"), value = (int)strcspn(row, "\t");
+        const char *cell = table_cell_text(row);
         const bool is_spec = strncmp(columns, "method\t", 7) == 0 || strncmp(columns, "compressor\t", 11) == 0;
 
         if (columns[name] == '\0' || row[value] == '\0')
             return false;
         snprintf(text, sizeof text, "%s%.*s%s%.*s", *label != '\0' ? ", " : "", is_spec ? 0 : name, columns,
-                 is_spec ? "" : " ", value, row);
+                 is_spec ? "" : " ", (int)strcspn(cell, "\t"), cell);
         append(label, strncmp(columns, "seed\t", 5) != 0 ? text : "");
         columns += name + 1;
         row += value + 1;

@@ -69,6 +69,9 @@ P2P_API p2p_status p2p_coefficient_table_write(const p2p_coefficient_table *self
  */
 P2P_API void p2p_coefficient_table_format(const p2p_coefficient_table *self, size_t most, char *text, size_t cap);
 
+/** Return 1 if a spreadsheet may evaluate a cell with this text, which is no number. */
+P2P_API int p2p_csv_is_formula(const char *text);
+
 /** Write a plain prefix and a text as one cell of a CSV file. An apostrophe keeps the text from becoming a formula. */
 P2P_API void p2p_csv_put_text(FILE *stream, const char *prefix, const char *text);
 

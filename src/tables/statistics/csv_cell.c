@@ -5,16 +5,23 @@
 #include <p2popt/internal/statistics.h>
 #include <string.h>
 
+int
+p2p_csv_is_formula(const char *text)
+{
+    double value;
+
+    return p2pi_starts_formula(p2pi_skip_spaces(text)) && !p2pi_token_real(text, &value);
+}
+
 /* A spreadsheet may split at other delimiters than the comma, and the reader takes "# " for a comment. */
 void
 p2p_csv_put_text(FILE *stream, const char *prefix, const char *text)
 {
     const char *start = prefix[0] != '\0' ? prefix : text;
     const char *quote = strpbrk(text, ",;|\t\"\r\n") != NULL || start[0] == '#' ? "\"" : "";
-    double value;
 
     fputs(quote, stream);
-    if (p2pi_starts_formula(p2pi_skip_spaces(start)) && !p2pi_token_real(start, &value))
+    if (p2p_csv_is_formula(start))
         fputc('\'', stream);
     fputs(prefix, stream);
     for (; *text != '\0'; text++)
