@@ -119,3 +119,15 @@ def test_the_result_names_the_methods_that_ran(settings, methods):
     table = random.normal(size=(200, 6))
     result = p2popt.fit(table, table[:, 0] + random.normal(size=200) > 0, nodes=4, **settings)
     assert result.method.partition(":")[0] == methods
+
+
+def test_a_value_that_comes_with_its_gradient_is_not_computed_again():
+    """The few other calls compare the gradient with differences of values."""
+    weights = np.linspace(1, 10, 300)
+
+    def pair(x):
+        return weights @ (x - 1) ** 2 / 2, weights * (x - 1)
+
+    result = p2popt.minimize([pair, pair], np.zeros(weights.size), jac=True)
+    assert result.success and result.nit > 20
+    assert result.nfev < 1.3 * result.njev
