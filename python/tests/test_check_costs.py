@@ -175,9 +175,10 @@ def test_a_near_start_costs_no_more(make, dim):
     problem = make(dim)
     direction = np.random.default_rng(1).normal(size=dim)
     cold, cold_points = points_of_run(problem, np.zeros(dim), method="acold")
+    default_points = points_of_run(problem, np.zeros(dim))[1]
     for digits in range(1, 17):
         start = problem[1] + 10.0**-digits * direction
-        assert len(points_of_run(problem, start)[1]) <= len(cold_points), digits
+        assert len(points_of_run(problem, start)[1]) <= len(default_points), digits
         near, points = points_of_run(problem, start, method="acold")
         assert len(points) <= len(cold_points) + 5, digits
         assert near.nit <= cold.nit or digits >= 10, digits

@@ -31,12 +31,13 @@ void
 p2pi_schedule_note_trip(p2pi_sketch_schedule *self, const p2pi_shared_model *model, p2pi_trip_plan plan,
                         const p2pi_trip_numbers *sums)
 {
+    self->trips += !model->head->stays;
     self->credit += TRIP_BYTES + sums->plain_bytes;
     if (plan.kind == P2PI_TRIP_DIAGONAL && sums->status == P2PI_HAS_TERMS)
-        self->measured = model->head->trips;
+        self->measured = self->trips;
     if (plan.kind != P2PI_TRIP_SKETCH)
         return;
-    self->sketched = model->head->trips;
+    self->sketched = self->trips;
     self->sketch_bytes = sums->measured_bytes;
     self->credit = 0;
 }
@@ -46,7 +47,7 @@ static bool
 needs_diagonal(const p2pi_sketch_schedule *self, const p2pi_shared_model *model)
 {
     const p2pi_model_head *h = model->head;
-    const double trips = (double)h->trips;
+    const double trips = (double)self->trips;
     const bool is_slow = h->error > ldexp(h->size, -(int)fmin(SLOW_BITS * trips, DIAGONAL_BITS_MAX));
     const bool has_new_sketch = model->inverse.head->has_sketch && trips < HESSIAN_LIFE * (double)self->sketched;
 
@@ -58,17 +59,17 @@ static bool
 needs_hessian(const p2pi_sketch_schedule *self, const p2pi_shared_model *model, size_t rank_max)
 {
     const p2pi_model_head *h = model->head;
-    const bool is_paid = rank_max == model->b.dim && h->trips - self->sketched >= model->b.dim;
+    const bool is_paid = rank_max == model->b.dim && self->trips - self->sketched >= model->b.dim;
 
     return is_paid && h->error > HESSIAN_ERROR_MIN * h->size &&
-           (double)h->trips >= fmax(HESSIAN_TRIP_MIN, HESSIAN_GROWTH * (double)self->sketched);
+           (double)self->trips >= fmax(HESSIAN_TRIP_MIN, HESSIAN_GROWTH * (double)self->sketched);
 }
 
 static bool
-needs_sketch(const p2pi_sketch_schedule *self, const p2pi_model_head *h)
+needs_sketch(const p2pi_sketch_schedule *self)
 {
     return self->credit >= self->sketch_bytes &&
-           (double)h->trips >= fmax(SKETCH_TRIP_MIN, SKETCH_GROWTH * (double)self->sketched);
+           (double)self->trips >= fmax(SKETCH_TRIP_MIN, SKETCH_GROWTH * (double)self->sketched);
 }
 
 p2pi_trip_plan
@@ -81,7 +82,7 @@ p2pi_schedule_next_trip(const p2pi_sketch_schedule *self, const p2pi_shared_mode
         return (p2pi_trip_plan){ .kind = P2PI_TRIP_DIAGONAL };
     if (h->stays || h->gain < h->earlier_gain / FAST_FALL)
         return (p2pi_trip_plan){ .kind = P2PI_TRIP_PLAIN };
-    if (is_built_in ? needs_sketch(self, h) : needs_hessian(self, model, rank_max))
+    if (is_built_in ? needs_sketch(self) : needs_hessian(self, model, rank_max))
         return (p2pi_trip_plan){ .kind = P2PI_TRIP_SKETCH, .rank = (uint32_t)rank_max };
     return (p2pi_trip_plan){ .kind = P2PI_TRIP_PLAIN };
 }

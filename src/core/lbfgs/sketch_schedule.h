@@ -11,7 +11,8 @@
 
 /** All zeros at a restart of the model. */
 typedef struct {
-    uint64_t sketched, measured; /* the trips of the last Nystrom sketch and of the last diagonal */
+    uint64_t trips;              /* without those that only refine the gradient at b, as after a warm start */
+    uint64_t sketched, measured; /* those of the last Nystrom sketch and of the last diagonal */
     double credit, sketch_bytes; /* bytes that the next sketch may take, and those of the last */
 } p2pi_sketch_schedule;
 

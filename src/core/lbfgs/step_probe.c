@@ -13,7 +13,7 @@ static const double EFFECT_MIN = 0.25;
 static const double DISAGREEMENT_MAX = 0.5;
 /* A probe lies within the reach of its entries, and at most at this share of the step. */
 static const double SHARE_MAX = 1.0 / 128;
-/* A change of the gradient within so many of its rounding errors shows no curvature. */
+/* A change of x or of the gradient within so many of its rounding errors shows no curvature. */
 enum { ROUNDINGS = 100 };
 
 /* The relative length of a short probe. It is longer than the usual square root, to allow for finite differences. */
@@ -48,16 +48,19 @@ double
 p2pi_step_probe_share(const p2pi_step_probe *self, const p2pi_shared_model *model, p2p_vec s)
 {
     const double *step = s.data, *reach = self->reach.data, *steepness = self->steepness.data;
-    const double *slope = model->slope.data, gain = model->head->gain;
-    double share = INFINITY;
+    const double *b = model->b.data, *slope = model->slope.data, gain = model->head->gain;
+    const double rounding = ROUNDINGS * p2p_dtype_epsilon(model->problem->type);
+    double share = INFINITY, least = least_share(model->problem->type);
 
     for (size_t k = 0; k < s.dim; k++) {
-        const double effect = fabs(slope[k] * step[k]) + steepness[k] * step[k] * step[k];
+        const double move = fabs(step[k]), effect = fabs(slope[k]) * move + steepness[k] * move * move;
 
-        if (fabs(step[k]) > REACH * reach[k] && effect > EFFECT_MIN * gain)
-            share = fmin(share, reach[k] / fabs(step[k]));
+        if (move > REACH * reach[k] && effect > EFFECT_MIN * gain && SHARE_MAX * move > rounding * fabs(b[k])) {
+            share = fmin(share, reach[k] / move);
+            least = fmax(least, rounding * fabs(b[k]) / move);
+        }
     }
-    return isinf(share) ? 0 : p2pi_clip(share, least_share(model->problem->type), SHARE_MAX);
+    return isinf(share) ? 0 : p2pi_clip(share, least, SHARE_MAX);
 }
 
 bool
