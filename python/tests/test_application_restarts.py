@@ -54,12 +54,14 @@ def test_applications_that_keep_restarting_get_a_verdict(victims, topology):
 
 
 @pytest.mark.parametrize("shift", [0, 1])
-def test_an_application_that_returns_after_the_verdict(shift):
+@pytest.mark.parametrize("settings", [dict(method="acold"), dict(topology="ring")])
+def test_an_application_that_returns_after_the_verdict(settings, shift):
     """Node 3 is suspended just before the end, whose time a first run measures, and returns 20 s later.
 
-    It gets the model and the verdict only if its data have not changed, that is, if `shift` is 0.
+    It gets the model and the verdict only if its data have not changed, that is, if `shift` is 0. The default
+    method waits for every node until its last trip, which on a ring takes several rounds.
     """
-    simulation = simulate(method="acold")  # the default would not end without node 3
+    simulation = simulate(**settings)
     simulation.run(lambda swarm, rank: life(simulation, swarm))
     last_rounds = simulation.seconds - 0.15
 

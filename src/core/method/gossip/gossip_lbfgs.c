@@ -100,6 +100,7 @@ conclude(const void *instance, p2p_conclusion *out)
         out->goal = result->goal;
     }
     out->passes = result->passes;
+    out->gradient = p2p_view_of(replica->local.at_b);
     out->awaits_others = !replica->is_acknowledged;
     out->defers_checks = !p2pi_replica_gives_up(replica);
     out->delay = p2pi_rate_monitor_delay(&replica->s->rate, self->m->setting->diameter);

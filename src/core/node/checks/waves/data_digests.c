@@ -89,27 +89,21 @@ p2pi_check_make_data_digest(p2pi_checker *self)
     spread_data_digests(self);
 }
 
-/*
- * The nodes reach a method's verdict in different rounds, so it has the time of the first round, in which no check
- * ends. An application-driven loop has no gradient to spare, and therefore cannot return for such a result.
- */
-p2p_status
-p2pi_checker_hold_point(p2pi_checker *self, p2p_view x)
+/* The nodes reach a method's verdict in different rounds, so it has the time of the first, in which no check ends. */
+void
+p2pi_checker_hold_point(p2pi_checker *self, p2p_view x, p2p_view g)
 {
     const p2pi_check_id id = { .timestamp = UINT64_C(1) << 32, .point_digest = p2pi_check_digest(x) };
 
     /* A new root may have begun checks, which own the point. */
     if (self->s->wave != P2PI_NO_WAVE || self->s->evaluated.point_digest == id.point_digest)
-        return P2P_OK;
+        return;
     p2p_vec_copy(self->point, x);
     self->s->evaluated = id;
-    if (self->flags & P2PI_CHECKS_APP_LOOP)
-        return P2P_OK;
-    P2P_TRY(p2pi_problem_unchecked_grad(self->problem, x, NULL, 0, self->gradient));
-    self->data_digest = (p2pi_check_data_digest){ id.timestamp, p2pi_check_digest(p2p_view_of(self->gradient)) };
+    p2p_vec_convert(self->work, g);
+    self->data_digest = (p2pi_check_data_digest){ id.timestamp, p2pi_check_digest(p2p_view_of(self->work)) };
     store_digest(self, self->data_digest);
     spread_data_digests(self);
-    return P2P_OK;
 }
 
 /* Send neighbour i this site's digest, the digest held on its behalf, and the newest outdated check. */
