@@ -4,6 +4,7 @@
 #include "core/problem/limits.h"
 
 #include <math.h>
+#include <p2popt/unstable/kernels.h>
 #include <sys/param.h>
 
 /*
@@ -11,6 +12,11 @@
  * that the run will not visit. Chosen empirically.
  */
 enum { WILD_RISE = 10000 };
+/*
+ * A gradient waits for the memory, but a Hessian runs at the speed of BLAS. Up to so many entries for each direction
+ * of a sketch, the whole Hessian of a built-in problem was cheaper than the probes.
+ */
+enum { ENTRIES_PER_DIRECTION = 12 };
 
 /* A quarter more directions than columns, and a few for a small rank, make the leading ones accurate. */
 static size_t
@@ -23,6 +29,13 @@ size_t
 p2pi_local_sketch_columns(size_t rank, size_t dim)
 {
     return 2 * width_of(rank, dim);
+}
+
+static bool
+prefers_hessian(const p2p_problem *problem, size_t rank)
+{
+    return p2pi_problem_is_built_in(problem) && problem->vt->hessian != NULL && problem->samples >= problem->dim &&
+           problem->dim <= ENTRIES_PER_DIRECTION * width_of(rank, problem->dim);
 }
 
 static p2p_vec
@@ -47,6 +60,8 @@ p2pi_local_terms_init(p2pi_local_terms *self, p2p_problem *problem, p2pi_final_t
     self->move = p2pi_lbfgs_vectors(memory, NULL, 1);
     self->change = p2pi_lbfgs_vectors(memory, NULL, 1);
     self->sketch = p2pi_lbfgs_sketch(memory, NULL, rank, p2pi_local_sketch_columns(rank, memory->dim));
+    if (prefers_hessian(problem, rank))
+        self->hessian = p2pi_lbfgs_vectors(memory, NULL, memory->dim);
     if (p2pi_problem_is_built_in(problem))
         return;
     p2pi_step_probe_init(&self->step_probe, memory);
@@ -56,14 +71,16 @@ p2pi_local_terms_init(p2pi_local_terms *self, p2p_problem *problem, p2pi_final_t
 /* ---- the Nystrom sketch, in the variables x / t */
 
 /* Returns true if a probe may not move entry k. Only a user's function can be undefined beyond its bounds. */
-static bool
+static inline bool
 is_pinned(const p2pi_local_terms *self, size_t k)
 {
+    if (!self->problem->domain.active || p2pi_problem_is_built_in(self->problem))
+        return false;
     const p2pi_limits l = p2pi_limits_of(self->problem, k);
     const double x = p2pi_doubles_of(self->model->x)[k];
     const double reach = self->nystrom.h * p2pi_doubles_of(self->model->inverse.t)[k];
 
-    return !p2pi_problem_is_built_in(self->problem) && (x - reach < l.lower || x + reach > l.upper);
+    return x - reach < l.lower || x + reach > l.upper;
 }
 
 static void
@@ -116,6 +133,27 @@ probe_sketch(p2pi_local_terms *self, bool is_first)
     find_direction(self);
     for (size_t k = 0; k < self->move.dim; k++)
         point[k] = x[k] + (is_pinned(self, k) ? 0 : t[k] * point[k]);
+    return true;
+}
+
+/* Returns false if the sketch needs probes. self->point is x. */
+static bool
+sketch_hessian(p2pi_local_terms *self)
+{
+    const p2p_vec t = self->model->inverse.t;
+
+    if (!prefers_hessian(self->problem, self->plan.rank) ||
+        p2p_problem_hessian(self->problem, p2p_view_of(self->point), self->hessian.data) != P2P_OK)
+        return false;
+    p2pi_nystrom_begin(&self->nystrom, &self->sketch, self->random, width_of(self->plan.rank, t.dim));
+    do {
+        find_direction(self);
+        p2p_map(P2P_MAP_PRODUCT, self->move, (p2p_operands){ .x = p2p_view_of(t) });
+        for (size_t k = 0; k < t.dim; k++)
+            p2pi_doubles_of(self->change)[k] = p2pi_inner(p2pi_nth(self->hessian, k), self->move);
+        p2p_map(P2P_MAP_PRODUCT, self->change, (p2p_operands){ .x = p2p_view_of(t) });
+    } while (p2pi_nystrom_take(&self->nystrom, self->change));
+    p2pi_sketch_add(&self->sums->sketch, &self->sketch);
     return true;
 }
 
@@ -174,7 +212,7 @@ measure(p2pi_local_terms *self, bool is_first)
     bool has_probe = false;
 
     if (self->plan.kind == P2PI_TRIP_SKETCH)
-        has_probe = probe_sketch(self, is_first);
+        has_probe = !(is_first && sketch_hessian(self)) && probe_sketch(self, is_first);
     else if (self->plan.kind == P2PI_TRIP_CURVATURE)
         has_probe = probe_first_step(self, is_first);
     else if (self->plan.kind == P2PI_TRIP_DIAGONAL)

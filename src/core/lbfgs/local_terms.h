@@ -37,6 +37,7 @@ typedef struct {
     p2p_vec move, change;
     p2pi_hessian_sketch sketch;
     p2pi_nystrom nystrom;
+    p2p_vec hessian; /* its first row; no data: sketches always need probes */
     p2pi_diagonal_sketch diagonal;
 } p2pi_local_terms;
 

@@ -1,10 +1,13 @@
 /* Learns and applies the initial matrix of L-BFGS (sketched_inverse.h). The constants were chosen empirically. */
 #include "core/lbfgs/sketched_inverse.h"
 
+#include "core/base/numeric/clones.h"
 #include "core/base/numeric/inline_math.h"
 #include "core/base/numeric/ordering.h"
+#include "core/base/numeric/sum.h"
 
 #include <math.h>
+#include <p2popt/unstable/kernels.h>
 
 /* One pair raises an entry of the diagonal by at most this factor, because it has seen only one direction. */
 enum { GROWTH_MAX = 10 };
@@ -24,6 +27,8 @@ static const double LEVEL_SHARE_MIN = 1e-12;
 static const double LEVEL_MIN = 1e-100;
 /* The trace is a difference too. Below this share of 1 / c, it may be only rounding errors. */
 static const double TRACE_SHARE_MIN = 1e-6;
+/* Above this, the terms that underflow do not change a sum of squares. */
+static const double SQUARES_MIN = 0x1p-960;
 
 void
 p2pi_inverse_init(p2pi_sketched_inverse *self, const double *scales, size_t columns, p2pi_lbfgs_memory *memory)
@@ -70,22 +75,48 @@ multiply(p2p_vec out, p2p_vec a, p2p_vec b)
         product[k] = left[k] * right[k];
 }
 
+P2PI_CLONES static double
+squares_of_products(size_t dim, const double *a, const double *b)
+{
+    double sum;
+
+    P2PI_SUM(sum, dim, k, (a[k] * b[k]) * (a[k] * b[k]));
+    return sum;
+}
+
+P2PI_CLONES static double
+squares_of_quotients(size_t dim, const double *a, const double *b)
+{
+    double sum;
+
+    P2PI_SUM(sum, dim, k, (a[k] / b[k]) * (a[k] / b[k]));
+    return sum;
+}
+
+/* Returns the length of v, multiplied or divided by t. One pass suffices unless the squares overflow or vanish. */
+static double
+scaled_length(const p2pi_sketched_inverse *self, p2p_vec v, p2p_formula formula)
+{
+    const double sum = formula == P2P_MAP_PRODUCT ? squares_of_products(v.dim, v.data, self->t.data)
+                                                  : squares_of_quotients(v.dim, v.data, self->t.data);
+
+    if (sum > SQUARES_MIN && sum < 1 / SQUARES_MIN)
+        return sqrt(sum);
+    p2pi_assign(self->work, v);
+    p2p_map(formula, self->work, (p2p_operands){ .x = p2p_view_of(self->t) });
+    return p2pi_length(self->work);
+}
+
 double
 p2pi_inverse_gradient_norm(const p2pi_sketched_inverse *self, p2p_vec g)
 {
-    multiply(self->work, g, self->t);
-    return p2pi_length(self->work);
+    return scaled_length(self, g, P2P_MAP_PRODUCT);
 }
 
 double
 p2pi_inverse_step_norm(const p2pi_sketched_inverse *self, p2p_vec s)
 {
-    const double *t = self->t.data, *entries = s.data;
-    double *scaled = self->work.data;
-
-    for (size_t k = 0; k < s.dim; k++)
-        scaled[k] = entries[k] / t[k];
-    return p2pi_length(self->work);
+    return scaled_length(self, s, P2P_MAP_QUOTIENT);
 }
 
 /* out = (I / c - W W') v, with the first `count` columns of W. */

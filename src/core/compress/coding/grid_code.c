@@ -9,6 +9,8 @@
  */
 #include <p2popt/unstable/kernels.h>
 
+#include "core/base/numeric/inline_math.h"
+
 #include <float.h>
 #include <math.h>
 #include <stdbool.h>
@@ -39,7 +41,7 @@ begin_model(length_model *model, uint32_t count)
 /*
  * The Krichevsky-Trofimov estimator, in units of half a count. Halving keeps the total bounded and no frequency at 0.
  */
-static void
+static inline void
 count_length(length_model *model, uint32_t length)
 {
     model->of[length] += 2;
@@ -72,7 +74,7 @@ raise_low(grid_encoder *e, uint64_t amount)
 /*
  * Narrows the interval to the part [below, below + frequency) of `total`, and renormalises it by emitting top bytes.
  */
-static void
+static inline void
 put_symbol(grid_encoder *e, uint32_t below, uint32_t frequency, uint32_t total)
 {
     const uint32_t unit = e->range / total;
@@ -87,11 +89,7 @@ put_symbol(grid_encoder *e, uint32_t below, uint32_t frequency, uint32_t total)
 static uint32_t
 length_of(uint64_t magnitude)
 {
-    uint32_t length = 0;
-
-    while (magnitude >> length != 0)
-        length++;
-    return length;
+    return 63 - (uint32_t)__builtin_clzll(magnitude << 1 | 1);
 }
 
 /* The sign takes the place of the leading one. */
@@ -155,7 +153,7 @@ p2p_grid_encode(size_t n, double *x, double spacing, uint8_t *out)
     double largest = 0;
 
     for (size_t i = 0; i < n; i++)
-        largest = fmax(largest, fabs(or_zero(x[i])));
+        largest = p2pi_fmax(largest, fabs(or_zero(x[i])));
     spacing = put_spacing(fmin(fmax(spacing, fmax(relative_spacing_min * largest, DBL_MIN)), spacing_max), out);
     begin_model(&model, length_of((uint64_t)rint(largest / spacing)) + 1);
     put_symbol(&e, model.count - 1, 1, LENGTHS);
@@ -235,7 +233,7 @@ take_integer(grid_decoder *d, length_model *model)
     for (uint32_t done = 0; done < length; done += PIECE)
         bits |= (uint64_t)take_uniform(d, 1u << (length - done < PIECE ? length - done : PIECE)) << done;
     magnitude = (double)((bits | UINT64_C(1) << length) >> 1);
-    return bits % 2 ? -magnitude : magnitude;
+    return (1 - 2 * (double)(bits % 2)) * magnitude; /* a branch on the sign would be mispredicted half the time */
 }
 
 size_t
