@@ -21,6 +21,13 @@ decoded_equally() {
 check "both decode the messages of x86-64 to the same bytes, for every compressor" decoded_equally "$NATIVE/decoded_messages"
 check "and also the messages of arm64" decoded_equally $EMULATOR "$arm64/decoded_messages"
 
+replayed_equally() {
+    "$@" record >trips && "$NATIVE/replayed_trips" <trips >x86-64.txt &&
+        $EMULATOR "$arm64/replayed_trips" <trips >arm64.txt && [ -s arm64.txt ] && diff x86-64.txt arm64.txt
+}
+check "both compute the same L-BFGS steps from the messages of x86-64" replayed_equally "$NATIVE/replayed_trips"
+check "and from those of arm64" replayed_equally $EMULATOR "$arm64/replayed_trips"
+
 # ---- Swarms of four processes over TCP with CURVE.
 
 # run_swarm FOLDER TOOL...: node i runs the i-th tool.
@@ -73,4 +80,6 @@ check "so does a method whose parameters come from the eigenvalues of LAPACK" \
     mixed_swarm ridge:lambda=0.1 --topology complete --method beer --compressor qsgd:levels=4 --rounds 1000 --tolerance 0
 check "so does the method of Newton, which sums Hessians" \
     mixed_swarm logistic:lambda=0.1 --topology complete --method proximal-newton --rounds 30 --tolerance 0
+stays_with_lbfgs() { mixed_swarm "$@" && ! grep -e acold -e 'different steps' node-*.out; }
+check "so does the default method, without a hand-over" stays_with_lbfgs logistic:lambda=0.1 --tolerance 1e-19
 plan

@@ -7,10 +7,15 @@ decoded_messages_SOURCES = %D%/decoded_messages.c tests/contract/compressor_spec
 decoded_messages_CPPFLAGS = $(AM_CPPFLAGS) -I$(top_srcdir)/tests/contract
 decoded_messages_LDADD = $(internal_ldadd)
 
+check_PROGRAMS += replayed_trips
+replayed_trips_SOURCES = %D%/replayed_trips.c tests/unit/node/replica_pool.c tests/unit/node/replica_pool.h
+replayed_trips_CPPFLAGS = $(AM_CPPFLAGS) -I$(top_srcdir)/tests/unit/node
+replayed_trips_LDADD = $(internal_ldadd)
+
 # Only the kernels need the optimiser, because it could vectorise or contract them. The rest compiles faster without it.
 arm64_tests = tests/golden/golden.sh %D%/arm64.sh
 .PHONY: check-arm64
 check-arm64:
 	$(MAKE) libkernels.la CFLAGS=-O2
-	$(MAKE) p2popt$(EXEEXT) decoded_messages$(EXEEXT)
+	$(MAKE) p2popt$(EXEEXT) decoded_messages$(EXEEXT) replayed_trips$(EXEEXT)
 	$(MAKE) test T="$(arm64_tests)" TESTS="$(arm64_tests)" script_logs=
