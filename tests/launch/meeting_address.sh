@@ -225,6 +225,24 @@ wrong_variables() {
 }
 check "incomplete variables and wrong options give one line" wrong_variables
 
+inherited_pmix() {
+    outer="PMIX_RANK=0 PMIX_NAMESPACE=slurm.pmix.7.0"
+    refused "PMI_RANK is set, but P2POPT_MEET is not" "$outer PMI_RANK=2 PMI_SIZE=3" || return 1
+    refused "srun started this rank without PMIx" "$outer SLURM_PROCID=2 SLURM_STEP_NUM_TASKS=3"
+}
+check "a launcher without PMIx does not use that of an outer one" inherited_pmix
+
+inner_numbering() {
+    enter inner || return 1
+    for r in 0 1 2; do
+        env $both OMPI_COMM_WORLD_RANK=0 OMPI_COMM_WORLD_SIZE=1 PMI_RANK=$r PMI_SIZE=3 \
+            p2popt node 'site-{rank}.csv' --label outcome --allow-disclosure >"$r.log" 2>&1 &
+        track $r
+    done
+    all_end_with 0 && is_optimal model/model.json
+}
+check "an outer launcher of one rank does not number the ranks" inner_numbering
+
 no_network() {
     ! P2POPT_MEET=192.0.2.1:9 P2POPT_SECRET=$secret P2POPT_RANK=1 P2POPT_NODES=2 unshare -n p2popt node \
         --problem quadratic --connect-timeout 1 2>err && said err "this machine has no network address"

@@ -32,6 +32,19 @@ missing_rank() {
 }
 check "a rank that does not take part ends the job" missing_rank
 
+# These are the variables that MPICH gives its first rank. Only the number of ranks differs from that in PMIx.
+inner_launcher() {
+    ! ranks 1 env PMI_RANK=0 PMI_SIZE=3 p2popt node --data sample:heart &&
+        said log "PMI_RANK is set, but P2POPT_MEET is not"
+}
+check "rank 0 of an inner launcher does not run alone" inner_launcher
+
+outer_launchers() {
+    ranks 2 env PMI_RANK=0 PMI_SIZE=1 p2popt node --data sample:heart --force &&
+        ranks 2 env -u OMPI_COMM_WORLD_RANK SLURM_PROCID=1 SLURM_STEP_NUM_TASKS=4 p2popt node --data sample:heart --force
+}
+check "the variables of outer launchers do no harm" outer_launchers
+
 c_example() {
     ranks 3 "$BUILDDIR/ranks" && is "$(grep -c '^rank [012] of 3: ' log)" 3 "lines" &&
         is "$(sed 's/.*= //' log | sort -u | wc -l)" 1 "different results"

@@ -164,6 +164,7 @@ run_with_pmix(start *self, p2p_launch *results)
     p2pi_pmix pmix;
 
     P2P_TRY(p2pi_pmix_open(&pmix, self->swarm->values.connect_timeout));
+    P2P_TRY(p2pi_launcher_check_pmix(pmix.own.rank, pmix.nodes));
     self->group =
         (p2pi_launch_group){ .rank = pmix.own.rank, .nodes = pmix.nodes, .gather = p2pi_pmix_gather, .user = &pmix };
     P2P_TRY(launch_rank(self, results));

@@ -11,6 +11,8 @@
 
 enum { SECRET_MIN = 16 }; /* characters */
 
+static const char meeting[] = "HOST:PORT of rank 0, and P2POPT_SECRET";
+
 /* The names of the variables in which a launcher passes the rank and the number of ranks. */
 typedef struct {
     const char *rank, *nodes;
@@ -72,14 +74,67 @@ read_numbering(p2p_launcher *self, numbering names)
     return read_number(names.rank, 0, self->nodes - 1, &self->rank);
 }
 
-/* Returns NULL if no launcher has numbered this process. */
+static bool
+has_number(const char *name, size_t number)
+{
+    return p2pi_token_size(p2pi_span_of(p2pi_variable(name)), number, number, &(size_t){ 0 });
+}
+
+/*
+ * Returns NULL if no launcher has numbered this process. A launcher of one rank, such as the shell of srun --pty,
+ * counts only if no other has started several.
+ */
 static const numbering *
 find_numbering(void)
 {
-    for (size_t i = 0; i < sizeof numberings / sizeof *numberings; i++)
-        if (p2pi_variable(numberings[i].rank) != NULL && p2pi_variable(numberings[i].nodes) != NULL)
-            return &numberings[i];
-    return NULL;
+    const numbering *single = NULL;
+
+    for (const numbering *n = numberings; n < numberings + sizeof numberings / sizeof *numberings; n++) {
+        if (p2pi_variable(n->rank) == NULL || p2pi_variable(n->nodes) == NULL)
+            continue;
+        if (!has_number(n->nodes, 1))
+            return n;
+        single = n;
+    }
+    return single;
+}
+
+/* Returns NULL unless a launcher has started several ranks. */
+static const numbering *
+find_several(void)
+{
+    const numbering *found = find_numbering();
+
+    return found != NULL && !has_number(found->nodes, 1) ? found : NULL;
+}
+
+static bool
+is_slurm(const numbering *names)
+{
+    return strcmp(names->rank, "SLURM_PROCID") == 0;
+}
+
+/* The error for ranks whose launcher has no PMIx. */
+static p2p_status
+require_meeting(const numbering *names)
+{
+    if (is_slurm(names))
+        return p2p_fail(P2P_EINVAL, "srun started this rank without PMIx: expected srun --mpi=pmix, or the variables "
+                                    "P2POPT_MEET and P2POPT_SECRET");
+    return require(names->rank, "P2POPT_MEET", meeting);
+}
+
+p2p_status
+p2pi_launcher_check_pmix(size_t rank, size_t nodes)
+{
+    const numbering *found = find_several();
+
+    if (found == NULL || (has_number(found->rank, rank) && (nodes == 0 || has_number(found->nodes, nodes))))
+        return P2P_OK;
+    /* Another launcher with PMIx starts its daemons as a job step, whose variables its ranks inherit. */
+    if (is_slurm(found) && nodes != 1 && strncmp(p2pi_variable("PMIX_NAMESPACE"), "slurm.", strlen("slurm.")) != 0)
+        return P2P_OK;
+    return require_meeting(found);
 }
 
 static p2p_status
@@ -118,27 +173,22 @@ find_pmix(p2p_launcher *self)
 {
     self->name = "PMIx";
     P2P_TRY(require("PMIX_RANK", "PMIX_NAMESPACE", "a launch by mpirun or srun --mpi=pmix"));
-    return read_number("PMIX_RANK", 0, P2PI_RANKS_MAX - 1, &self->rank);
+    P2P_TRY(read_number("PMIX_RANK", 0, P2PI_RANKS_MAX - 1, &self->rank));
+    return p2pi_launcher_check_pmix(self->rank, 0);
 }
 
 /* Reject an incomplete set of launcher variables, with which each rank might otherwise run as a separate swarm. */
 static p2p_status
 check_leftovers(void)
 {
-    static const char meeting[] = "HOST:PORT of rank 0, and P2POPT_SECRET";
-    const numbering *found = find_numbering();
+    const numbering *found = find_several();
 
     if (p2pi_variable("WORLD_SIZE") != NULL)
         return require("WORLD_SIZE", "RANK", "a launch by torchrun");
     if (p2pi_variable("PMIX_NAMESPACE") != NULL)
         return require("PMIX_NAMESPACE", "PMIX_RANK", "a launch by mpirun or srun --mpi=pmix");
-    if (found != NULL && strcmp(p2pi_variable(found->nodes), "1") == 0) /* such as the shell of srun --pty */
-        found = NULL;
-    if (found != NULL && strcmp(found->rank, "SLURM_PROCID") == 0)
-        return p2p_fail(P2P_EINVAL, "srun started this rank without PMIx: expected srun --mpi=pmix, or the variables "
-                                    "P2POPT_MEET and P2POPT_SECRET");
     if (found != NULL)
-        return require(found->rank, "P2POPT_MEET", meeting);
+        return require_meeting(found);
     if (p2pi_variable("P2POPT_NODES") != NULL)
         return require("P2POPT_NODES", "P2POPT_MEET", meeting);
     return p2pi_variable("P2POPT_SECRET") != NULL ? require("P2POPT_SECRET", "P2POPT_MEET", "HOST:PORT of rank 0")
