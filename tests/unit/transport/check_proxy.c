@@ -51,6 +51,10 @@ static const struct {
     { "10.0.0.0/", "11.0.0.1", 0 },
     { "10.0.0.0/33", "10.0.0.0", 0 },
     { ".,", "example.org.", 0 },
+    { "example.org", "a.example.org.", 1 },
+    { "example.org.", "a.example.org", 1 },
+    { "example.org.", "anexample.org.", 0 },
+    { "x,\texample.org\t", "example.org", 1 },
 };
 
 START_TEST(no_proxy_has_domains_and_networks)
@@ -112,6 +116,9 @@ static const struct {
     { "http://Aladdin:open%20sesame@gate", "[::2]:443", BYTES("HTTP/1.0 200 OK\r\nVia: gate\r\n\r\n!"),
       BYTES("CONNECT [::2]:443 HTTP/1.1\r\nHost: [::2]:443\r\n"
             "Proxy-Authorization: Basic QWxhZGRpbjpvcGVuIHNlc2FtZQ==\r\n\r\n") },
+    { "gate", "host:443",
+      BYTES("HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 103 \r\nLink: x\r\n\r\nHTTP/1.1 200 OK\r\n\r\n!"),
+      BYTES("CONNECT host:443 HTTP/1.1\r\nHost: host:443\r\n\r\n") },
     { "socks5://gate", "10.0.0.1:443", BYTES(CHOOSE_NO_LOGIN CONNECTED_FROM HOST "\2hi" PORT_0 "!"),
       BYTES(OFFER_NO_LOGIN CONNECT_TO IPV4 "\12\0\0\1" PORT_443) },
     { "socks5://u:p@gate", "host:443", BYTES(CHOOSE_LOGIN LOGIN_OK CONNECTED_FROM IPV6 "sixteen bytes..." PORT_0 "!"),

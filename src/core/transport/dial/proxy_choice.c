@@ -74,23 +74,32 @@ is_in_network(char *network, const uint8_t *address, size_t size)
            (bits % 8 == 0 || (prefix[bits / 8] ^ address[bits / 8]) >> (8 - bits % 8) == 0);
 }
 
+/* A final dot only marks a name as fully qualified. */
+static size_t
+name_length(const char *name)
+{
+    const size_t length = strlen(name);
+
+    return length - (length > 0 && name[length - 1] == '.');
+}
+
 /* Returns true if the host is the domain or one of its subdomains. Leading dots and asterisks are ignored. */
 static bool
 is_in_domain(const char *domain, const char *host)
 {
     const char *name = domain + strspn(domain, "*.");
-    const size_t length = strlen(name), all = strlen(host);
+    const size_t length = name_length(name), all = name_length(host);
 
     if (length == 0 || length > all)
         return false;
-    return strcasecmp(host + all - length, name) == 0 && (length == all || host[all - length - 1] == '.');
+    return strncasecmp(host + all - length, name, length) == 0 && (length == all || host[all - length - 1] == '.');
 }
 
 /* Returns true if the host matches a list in the syntax of no_proxy. */
 bool
 p2pi_proxy_excludes(const char *list, const char *host)
 {
-    static const char separators[] = ", []";
+    static const char separators[] = ", \t[]";
     uint8_t address[16];
     const size_t size = p2pi_address_bytes(host, address);
 

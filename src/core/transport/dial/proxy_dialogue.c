@@ -26,23 +26,32 @@ send_connect(p2pi_stream *stream, const p2pi_proxy *proxy, const p2pi_address *t
     return p2pi_stream_write(stream, request, strlen(request));
 }
 
-/* Ask an HTTP proxy to connect, require a 2xx status, and skip the response headers. */
+/* Read a response, require an interim (1xx) or a successful (2xx) status, and skip the headers. */
 static p2p_status
-ask_http(p2pi_stream *stream, const p2pi_proxy *proxy, const p2pi_address *to)
+read_response(p2pi_stream *stream, bool *is_final)
 {
     char line[64];
     const char *status = line + strlen("HTTP/1.1 ");
 
-    P2P_TRY(send_connect(stream, proxy, to));
     P2P_TRY(p2pi_stream_line(stream, line, sizeof line));
     if (strncmp(line, "HTTP/1.", 7) != 0 || strlen(line) < strlen("HTTP/1.1 200"))
         return p2p_fail(P2P_EPROTO, "it replies \"%.30s\": expected HTTP", line);
     if (strncmp(status, "407", 3) == 0)
         return p2p_fail(P2P_EREFUSED, "%s: expected http://USER:PASSWORD@HOST:PORT", status);
-    if (status[0] != '2')
+    if (status[0] != '1' && status[0] != '2')
         return p2p_fail(P2P_EREFUSED, "%s", status);
+    *is_final = status[0] == '2';
     while (line[0] != '\0')
         P2P_TRY(p2pi_stream_line(stream, line, sizeof line));
+    return P2P_OK;
+}
+
+static p2p_status
+ask_http(p2pi_stream *stream, const p2pi_proxy *proxy, const p2pi_address *to)
+{
+    P2P_TRY(send_connect(stream, proxy, to));
+    for (bool is_final = false; !is_final;)
+        P2P_TRY(read_response(stream, &is_final));
     return P2P_OK;
 }
 
