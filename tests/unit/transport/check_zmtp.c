@@ -107,6 +107,34 @@ START_TEST(a_transient_key_of_low_order_is_refused)
 }
 END_TEST
 
+#define READY(properties) "\5READY" properties, sizeof "\5READY" properties - 1
+
+static const struct {
+    const char *body;
+    size_t len;
+    p2pi_zmtp_result result;
+} readies[] = {
+    { READY("\13Socket-Type\0\0\0\6ROUTER"), P2PI_ZMTP_READY },
+    { READY("\10Identity\0\0\0\1a\13socket-type\0\0\0\6ROUTER"), P2PI_ZMTP_READY },
+    { READY("\13Socket-Type\0\0\0\6DEALER"), P2PI_ZMTP_INVALID }, /* the client's own, if it is echoed */
+    { READY("\13Socket-Type\0\0\0\6ROUTE"), P2PI_ZMTP_INVALID },
+    { READY("\13Socket-Type\0\0\0"), P2PI_ZMTP_INVALID },
+    { READY("\10Identity\377\377\377\377"), P2PI_ZMTP_INVALID },
+    { READY(""), P2PI_ZMTP_INVALID },
+};
+
+START_TEST(only_a_router_is_a_server)
+{
+    uint8_t *command = stream + CURVE_GREETING;
+
+    keys.is_secure = false;
+    p2pi_zmtp_open(&opened, &keys, LONGEST, stream); /* without CURVE, both greetings are the same */
+    command[1] = (uint8_t)readies[_i].len;
+    memcpy(command + 2, readies[_i].body, readies[_i].len);
+    ck_assert_int_eq(play(stream, CURVE_GREETING + 2 + readies[_i].len, STREAM_MAX).last, readies[_i].result);
+}
+END_TEST
+
 START_TEST(a_permanent_key_of_low_order_is_unusable)
 {
     uint8_t opening[P2PI_ZMTP_ANSWER_MAX];
@@ -199,6 +227,7 @@ zmtp_suite(void)
     TCase *tc = tcase_create("client");
 
     tcase_add_test(tc, a_stream_may_arrive_in_any_portions);
+    tcase_add_loop_test(tc, only_a_router_is_a_server, 0, sizeof readies / sizeof *readies);
     tcase_add_loop_test(tc, a_transient_key_of_low_order_is_refused, 0, LOW_ORDER_KEYS);
     tcase_add_loop_test(tc, a_permanent_key_of_low_order_is_unusable, 0, LOW_ORDER_KEYS);
     tcase_add_test(tc, every_flipped_bit_after_the_greeting_is_noticed);

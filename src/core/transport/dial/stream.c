@@ -41,6 +41,24 @@ open_socket(p2pi_stream *self, int family)
     return (self->fd = p2pi_os_socket(family, SOCK_STREAM)) >= 0 && fcntl(self->fd, F_SETFL, O_NONBLOCK) == 0;
 }
 
+/*
+ * If nobody listens at a local port, the kernel may choose it as the source port, and the socket then connects to
+ * itself (RFC 9293, simultaneous open). A reset frees the port for its owner at once, without TIME_WAIT.
+ * Test: tests/swarm/kernel_errors.sh.
+ */
+static p2p_status
+refuse_self_connection(const p2pi_stream *self)
+{
+    struct sockaddr_storage here = { 0 }, there = { 0 };
+
+    if (getsockname(self->fd, (struct sockaddr *)&here, &(socklen_t){ sizeof here }) != 0 ||
+        getpeername(self->fd, (struct sockaddr *)&there, &(socklen_t){ sizeof there }) != 0 ||
+        memcmp(&here, &there, sizeof here) != 0)
+        return P2P_OK;
+    setsockopt(self->fd, SOL_SOCKET, SO_LINGER, &(struct linger){ .l_onoff = 1 }, sizeof(struct linger));
+    return fail_with(ECONNREFUSED);
+}
+
 static p2p_status
 connect_to(p2pi_stream *self, const struct addrinfo *address, double deadline)
 {
@@ -57,7 +75,7 @@ connect_to(p2pi_stream *self, const struct addrinfo *address, double deadline)
         return fail_with(errno);
     P2P_TRY(await(self, POLLOUT, deadline));
     getsockopt(self->fd, SOL_SOCKET, SO_ERROR, &error, &(socklen_t){ sizeof error });
-    return error == 0 ? P2P_OK : fail_with(error);
+    return error == 0 ? refuse_self_connection(self) : fail_with(error);
 }
 
 /* Returns 0 or a getaddrinfo error. The deadline is extended by the wait, since the resolver has its own timeouts. */

@@ -5,12 +5,13 @@
 
 #include <sodium.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/param.h>
 
 enum { GREETING = 64, VERSION_AT = 10, MECHANISM_AT = 12, MECHANISM = 20 };
 enum { MORE = 1, LONG = 2, COMMAND = 4, BOXED_COMMAND = 2 }; /* flags of a frame, and within its box */
 enum { KEY = 32, MAC = 16, SHORT_NONCE = 8, LONG_NONCE = 16, NONCE = 24, COOKIE = 96, PADDING = 72, SIGNATURE = 64 };
-enum { HANDSHAKE_FRAME_MAX = 1024, PING_TTL = 2, PING_CONTEXT_MAX = 16 };
+enum { HANDSHAKE_FRAME_MAX = 1024, VALUE_LENGTH = 4, PING_TTL = 2, PING_CONTEXT_MAX = 16 };
 
 static const char hello[] = "\5HELLO\1\0", welcome[] = "\7WELCOME", initiate[] = "\10INITIATE", ready[] = "\5READY",
                   message[] = "\7MESSAGE", ping[] = "\4PING", pong[] = "\4PONG", unknown_key[] = "\5ERROR\003400",
@@ -216,12 +217,35 @@ read_welcome(p2pi_zmtp *self, uint8_t *body, size_t len, p2pi_zmtp_frame *frame)
     return is_valid ? P2PI_ZMTP_PROGRESS : P2PI_ZMTP_INVALID;
 }
 
+/* Returns true if the metadata are those of a ROUTER. In each property, the name and the value follow their lengths. */
+static bool
+is_router(const uint8_t *at, const uint8_t *end)
+{
+    static const char key[] = "Socket-Type", type[] = "ROUTER";
+
+    while (at < end && end - at >= 1 + *at + VALUE_LENGTH) {
+        const uint8_t *value = at + 1 + *at + VALUE_LENGTH;
+        const uint64_t len = number_at(value - VALUE_LENGTH, VALUE_LENGTH);
+
+        if (len > (size_t)(end - value))
+            return false;
+        if (*at == LEN(key) && strncasecmp((const char *)at + 1, key, LEN(key)) == 0)
+            return len == LEN(type) && BEGINS(value, len, type);
+        at = value + len;
+    }
+    return false;
+}
+
 static p2pi_zmtp_result
 read_ready(p2pi_zmtp *self, uint8_t *body, size_t len)
 {
     if (!BEGINS(body, len, ready))
         return P2PI_ZMTP_INVALID;
-    if (self->keys->is_secure && unseal_next(self, "CurveZMQREADY---", body + LEN(ready), body + len) == NULL)
+    const uint8_t *properties = body + LEN(ready), *end = body + len;
+
+    if (self->keys->is_secure)
+        properties = unseal_next(self, "CurveZMQREADY---", body + LEN(ready), end);
+    if (properties == NULL || !is_router(properties, end))
         return P2PI_ZMTP_INVALID;
     self->stage = P2PI_AWAITS_MESSAGE;
     return P2PI_ZMTP_READY;

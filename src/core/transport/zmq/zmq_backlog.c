@@ -291,6 +291,7 @@ p2pi_backlogs_check(p2pi_backlogs *self)
         if (d->connection.socket == 0)
             continue;
         watched++;
+        p2pi_accepted_close_if_rejected(&d->connection);
         measure(self, d, now);
         if (d->backlog > self->limit && !d->is_closed)
             end_connection(self, d);
