@@ -1,13 +1,16 @@
 /* src/core/base/os. A build with --enable-portable runs the same tests with the replacements. */
 #include "core/base/os/os_descriptor.h"
 #include "core/base/os/os_file.h"
+#include "core/base/os/os_quota.h"
 #include "core/base/os/os_wait.h"
 #include "runner.h"
 
 #include <fcntl.h>
 #include <netinet/in.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -138,6 +141,74 @@ START_TEST(a_lock_survives_other_descriptors_of_its_folder)
 }
 END_TEST
 
+/* A mock of the control groups. A row without a text is a folder. */
+static const struct {
+    const char *path, *text;
+} groups[] = {
+    { "free", NULL },
+    { "free/cpu.max", "max 100000\n" },
+    { "pod", NULL },
+    { "pod/cpu.max", "250000 100000\n" },
+    { "pod/small", NULL },
+    { "pod/small/cpu.max", "5000 10000\n" },
+    { "pod/large", NULL },
+    { "pod/large/cpu.max", "800000 100000\n" },
+    { "cpu", NULL },
+    { "cpu/cpu.cfs_quota_us", "200000\n" },
+    { "cpu/cpu.cfs_period_us", "100000\n" },
+    { "cpu/free", NULL },
+    { "cpu/free/cpu.cfs_quota_us", "-1\n" },
+};
+
+static const struct {
+    const char *membership;
+    size_t quota;
+} quotas[] = {
+    { "0::/free\n", SIZE_MAX },
+    { "0::/pod/small\n", 1 },
+    { "0::/pod/large\n", 3 },
+    { "3:cpuset:/\n2:cpuacct:/\n", SIZE_MAX },
+    { "4:memory:/pod/small\n3:cpu,cpuacct:/free\n0::/\n", 2 },
+    { "1:cpu:/docker/invisible\n", 2 },
+    { "nonsense\n", SIZE_MAX },
+};
+
+static const char *
+inside(const char *folder, const char *name)
+{
+    static char path[128];
+
+    snprintf(path, sizeof path, "%s/%s", folder, name);
+    return path;
+}
+
+static bool
+create(const char *path, const char *text)
+{
+    if (text == NULL)
+        return mkdir(path, 0700) == 0;
+    FILE *file = fopen(path, "w");
+
+    return file != NULL && fputs(text, file) >= 0 && fclose(file) == 0;
+}
+
+START_TEST(the_smallest_quota_of_a_group_and_its_ancestors_counts)
+{
+    char folder[] = "/tmp/p2popt-quota-XXXXXX";
+    size_t count = 0;
+
+    ck_assert(mkdtemp(folder) != NULL && create(inside(folder, "own"), quotas[_i].membership));
+    for (; count < sizeof groups / sizeof *groups; count++)
+        ck_assert(create(inside(folder, groups[count].path), groups[count].text));
+    const size_t quota = p2pi_os_quota(inside(folder, "own"), folder);
+
+    while (count > 0)
+        remove(inside(folder, groups[--count].path));
+    ck_assert(remove(inside(folder, "own")) == 0 && rmdir(folder) == 0);
+    ck_assert_uint_eq(quota, quotas[_i].quota);
+}
+END_TEST
+
 Suite *
 os_suite(void)
 {
@@ -149,6 +220,8 @@ os_suite(void)
     tcase_add_test(tc, a_new_connection_on_the_same_descriptor_has_another_id);
     tcase_add_test(tc, each_reader_of_a_shared_file_begins_at_its_start);
     tcase_add_test(tc, a_lock_survives_other_descriptors_of_its_folder);
+    tcase_add_loop_test(tc, the_smallest_quota_of_a_group_and_its_ancestors_counts, 0,
+                        sizeof quotas / sizeof *quotas);
     suite_add_tcase(suite, tc);
     return suite;
 }

@@ -7,6 +7,7 @@
 #include "core/base/os/os_process.h"
 
 #include "core/base/host.h"
+#include "core/base/os/os_quota.h"
 
 #include <dlfcn.h>
 #include <limits.h>
@@ -86,8 +87,8 @@ p2pi_os_own_library(void)
     return dladdr(&anchor, &info) != 0 ? info.dli_fname : NULL;
 }
 
-size_t
-p2pi_os_processors(void)
+static size_t
+allowed_processors(void)
 {
 #ifdef HAVE_SCHED_GETAFFINITY
     cpu_set_t set;
@@ -97,6 +98,19 @@ p2pi_os_processors(void)
     const long online = sysconf(_SC_NPROCESSORS_ONLN);
 
     return online > 1 ? (size_t)online : 1;
+#endif
+}
+
+size_t
+p2pi_os_processors(void)
+{
+    const size_t allowed = allowed_processors();
+#ifdef HAVE_PROC_SELF
+    const size_t quota = p2pi_os_quota("/proc/self/cgroup", "/sys/fs/cgroup");
+
+    return quota < allowed ? quota : allowed;
+#else
+    return allowed;
 #endif
 }
 

@@ -21,7 +21,7 @@ const char *p2pi_os_own_program(void);
 /** Returns the path by which this library was loaded, or NULL. */
 const char *p2pi_os_own_library(void);
 
-/** Returns the number of processors on which this thread may run, at least 1. */
+/** Returns the number of processors that this thread can use, given its affinity and a container's quota. At least 1. */
 size_t p2pi_os_processors(void);
 
 /**
