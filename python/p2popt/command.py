@@ -7,6 +7,8 @@ import sys
 from pathlib import Path
 from typing import Any
 
+import numpy as np
+
 from ._arguments import check_arguments
 from ._library import NATIVE
 from .errors import InvalidArgument
@@ -22,6 +24,7 @@ def _words(options: dict[str, Any]) -> list[str]:
     for name, given in options.items():
         option = "--" + name.replace("_", "-")
         for value in given if isinstance(given, (list, tuple)) else [given]:
+            value = bool(value) if isinstance(value, np.bool_) else value
             if value is not None and value is not False:
                 words.append(option if value is True else f"{option}={getattr(value, 'spec', value)}")
     return words

@@ -4,6 +4,8 @@ import contextlib
 import os
 from typing import Any, Callable, ContextManager, Iterator, Sequence
 
+import numpy as np
+
 from . import _launch, _meeting, _units
 from ._arguments import check_arguments, check_string
 from ._library import ffi, lib, text
@@ -20,7 +22,7 @@ def _key(name: str) -> bytes:
 
 
 def _value(value: Setting) -> bytes:
-    word = str(int(value) if isinstance(value, bool) else getattr(value, "spec", value))
+    word = str(int(value) if isinstance(value, (bool, np.bool_)) else getattr(value, "spec", value))
     return check_string("a setting", word).encode()
 
 
@@ -88,7 +90,7 @@ class Swarm:
         if names_own_compressor(f"{self['compressor']} {self['method'].partition(':')[2]}"):
             if not lib.p2p_swarm_is_given(self.handle, b"search"):  # it would call the compressor a million times
                 check(lib.p2p_swarm_set(self.handle, b"search", b"no"))
-        for endpoint in [ffi.NULL] * nodes if isinstance(nodes, int) else map(str.encode, nodes):
+        for endpoint in [ffi.NULL] * nodes if isinstance(nodes, (int, np.integer)) else map(str.encode, nodes):
             check(lib.p2p_swarm_add(self.handle, endpoint, ffi.NULL))
         if seat:
             check(lib.p2p_swarm_copy_nodes(self.handle, seat.nodes))

@@ -94,3 +94,9 @@ def test_an_error_in_the_bounds_names_no_internal_function():
     with pytest.raises(p2popt.InvalidArgument) as error:
         p2popt.minimize(None, X0, jac=F, bounds=[(1, 0)])
     assert "problem_of" not in str(error.value)
+
+
+def test_numpy_scalars_mean_the_same_as_those_of_python():
+    swarm = p2popt.Swarm(np.int64(2), search=np.True_, rounds=np.int32(7), tolerance=np.float32(0.5))
+    expected = p2popt.Swarm(2, search=True, rounds=7, tolerance=0.5)
+    assert len(swarm) == 2 and all(swarm[key] == expected[key] for key in ("search", "rounds", "tolerance"))

@@ -2,6 +2,7 @@
 
 import os
 
+import numpy as np
 import pytest
 
 import p2popt
@@ -27,3 +28,8 @@ def test_errors_are_those_of_the_command():
     p2popt.keygen("a.cert", force=True)
     with pytest.raises(p2popt.InvalidArgument, match="did you mean cold"):
         p2popt.init("swarm", nodes=2, method="colt")
+
+
+def test_numpy_booleans_are_flags(tmp_path):
+    first = p2popt.keygen(tmp_path / "key.cert", force=np.False_).read_text()
+    assert p2popt.keygen(tmp_path / "key.cert", force=np.True_).read_text() != first

@@ -103,6 +103,19 @@ def test_tol_and_maxiter_end_the_run():
     assert p2popt.minimize(None, [0, 0], jac=GRADIENTS, options={"maxiter": 5000}).success
 
 
+@pytest.mark.parametrize("fun, jac", [(VALUES, GRADIENTS), (PAIRS, np.True_)])
+def test_a_callback_can_take_the_intermediate_result_of_scipy(fun, jac):
+    seen = []
+
+    def callback(*, intermediate_result):
+        seen.append((intermediate_result.x, intermediate_result.fun))
+
+    result = p2popt.minimize(fun, [0, 0], 2, jac=jac, callback=callback)
+    assert all(value == pytest.approx(np.mean([f(x, 2) for f in VALUES])) for x, value in seen)
+    assert len(seen) == result.nit and seen[-1][1] == pytest.approx(4 * LEAST)
+    assert result.nfev == p2popt.minimize(fun, [0, 0], 2, jac=jac, callback=len).nfev
+
+
 def test_a_callback_stops_the_run():
     """The first call stops the run, which ends after 2 rounds. The limit is a loose allowance for spreading the stop."""
 
