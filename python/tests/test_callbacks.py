@@ -84,7 +84,7 @@ def trainer_of(model, folder, ranks, callbacks, count=8, **options):
     defaults = dict(per_device_train_batch_size=4 * len(ranks), gradient_accumulation_steps=2, max_steps=6)
     defaults.update(learning_rate=0.02, eval_strategy="steps", eval_steps=2, save_steps=2, logging_strategy="no")
     arguments = TrainingArguments(
-        folder, use_cpu=True, report_to="none", disable_tqdm=True, **{**defaults, **options}
+        folder, use_cpu=True, disable_tqdm=True, **{"report_to": "none", **defaults, **options}
     )
     data = sequences(*ranks, count=count)
     return Trainer(model, arguments, train_dataset=data, eval_dataset=data, callbacks=callbacks)
@@ -135,6 +135,25 @@ def test_trainers_stop_early_by_the_mean_loss_and_load_the_same_best_model(tmp_p
 
     first, second = run(without_warnings(node), exact_swarm())
     assert first == second and first[2] == 4
+
+
+def test_reporters_receive_the_mean_loss(tmp_path):
+    class Reporter(transformers.TrainerCallback):
+        losses = []
+
+        def on_log(self, args, state, control, logs, **_):
+            self.losses += [logs["eval_loss"]] if "eval_loss" in logs else []
+
+    def node(swarm):
+        transformers.integrations.INTEGRATION_TO_CALLBACK["mine"] = Reporter
+        folder, callbacks = tmp_path / str(swarm.rank), [TrainerCallback(swarm)]
+        trainer = trainer_of(language_model(), folder, [swarm.rank], callbacks, report_to="mine")
+        trainer.train()
+        assert Reporter.losses == losses_of(trainer)
+        return Reporter.losses
+
+    first, second = run(node, exact_swarm())
+    assert first == second and len(first) == 3
 
 
 def test_one_trainer_that_stops_stops_all(tmp_path):

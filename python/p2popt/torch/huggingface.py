@@ -1,5 +1,6 @@
 """Integration with the Hugging Face Trainer."""
 
+import inspect
 import math
 import numbers
 from typing import Any
@@ -30,6 +31,22 @@ class _Progress:
             setattr(self._state, name, value)
 
 
+def _move_to_front(callback: transformers.TrainerCallback) -> None:
+    """Place a callback, during one of its events, directly behind the Trainer's default flow.
+
+    The Trainer calls the reporters of `report_to` before the user's callbacks, so they would record this node's
+    metrics instead of the swarm's. It tells no callback about the list, which is therefore found on the stack.
+    """
+    frame = inspect.currentframe()
+    while frame and not isinstance(frame.f_locals.get("self"), transformers.trainer_callback.CallbackHandler):
+        frame = frame.f_back
+    if frame:
+        handler = frame.f_locals["self"]
+        handler.callbacks = sorted(  # a new list, because the handler is iterating over the old one
+            handler.callbacks, key=lambda c: (not isinstance(c, transformers.DefaultFlowCallback), c is not callback)
+        )
+
+
 class TrainerCallback(transformers.TrainerCallback):
     """Turns a Hugging Face Trainer into a swarm node. Each node runs one single-process Trainer on its local data.
 
@@ -58,6 +75,7 @@ class TrainerCallback(transformers.TrainerCallback):
     def on_train_begin(self, args, state, control, *, model, optimizer, lr_scheduler, **_):
         if args.world_size > 1 or args.n_gpu > 1:
             raise NotSupported("the Trainer uses several processes or devices: expected one for each node")
+        _move_to_front(self)
         self._progress = _Progress(state)
         scalers = [scaler] if (scaler := getattr(optimizer, "scaler", None)) else []
         self.sync = Steered(model, self._swarm, **self._options)
