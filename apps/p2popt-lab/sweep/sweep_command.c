@@ -340,13 +340,15 @@ add_result(sweep *s, size_t combination, const json_t *result, const char *note)
     return add_row(s, row);
 }
 
-/* The note of a run is its first message. */
+/* The note of a run is its error, or else its first message. */
 static p2p_status
 take_outcome(void *s, const job_outcome *job)
 {
     char note[WORD_SIZE];
 
-    if (fgets(note, sizeof note, job->messages) == NULL)
+    if (job->result == NULL || json_object_get(job->result, "error") != NULL)
+        job_error(job, note, sizeof note);
+    else if (fgets(note, sizeof note, job->messages) == NULL)
         note[0] = '\0';
     note[strcspn(note, "\n")] = '\0';
     return add_result(s, job->number, job->result, note);

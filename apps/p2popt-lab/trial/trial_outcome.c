@@ -111,17 +111,14 @@ read_reports(trial_reports *out, FILE *file)
 
 /* Only its messages distinguish a run that diverged from other failures. */
 static void
-read_failure(trial_outcome *out, FILE *messages)
+read_failure(trial_outcome *out, const job_outcome *job)
 {
-    const char *error = json_string_value(json_object_get(out->result, "error"));
-    char line[sizeof out->error] = "the command printed no result";
+    char line[sizeof out->error];
 
-    while (fgets(line, sizeof line, messages) != NULL)
+    while (fgets(line, sizeof line, job->messages) != NULL)
         out->diverged |= strstr(line, "diverged") != NULL;
-    if (error == NULL)
-        error = line;
     if (!out->diverged)
-        snprintf(out->error, sizeof out->error, "%.*s", (int)strcspn(error, "\n"), error);
+        job_error(job, out->error, sizeof out->error);
 }
 
 p2p_status
@@ -135,7 +132,7 @@ trial_outcome_read(trial_outcome *out, const job_outcome *job, const char *folde
     out->result = json_incref(job->result);
     end = json_string_value(json_object_get(out->result, "end"));
     if (out->result == NULL || (end != NULL && (strcmp(end, "failed") == 0 || strcmp(end, "stopped") == 0)))
-        read_failure(out, job->messages);
+        read_failure(out, job);
     out->is_refused = job->child->exit_status == EXIT_USAGE;
     json_object_set_new(out->result, "cpu_seconds", json_real(job->child->cpu_seconds));
     snprintf(path, sizeof path, "%s/run.jsonl", folder);

@@ -16,6 +16,26 @@
 
 enum { WORDS_MAX = 512 };
 
+/* The last message of a command is its error. The earlier ones describe the data or give warnings. */
+void
+job_error(const job_outcome *job, char *line, size_t cap)
+{
+    const char *error = json_string_value(json_object_get(job->result, "error"));
+
+    rewind(job->messages);
+    if (error != NULL)
+        snprintf(line, cap, "%s", error);
+    else if (job->child->signal != 0)
+        snprintf(line, cap, "the command was ended by signal %d (%s)", job->child->signal,
+                 strsignal(job->child->signal));
+    else {
+        snprintf(line, cap, "the command printed no result");
+        while (fgets(line, (int)cap, job->messages) != NULL)
+            continue;
+    }
+    line[strcspn(line, "\n")] = '\0';
+}
+
 /* PATH is not searched, because it may have another version of the program. */
 static p2p_status
 find_program(char path[PATH_MAX], const char *name)

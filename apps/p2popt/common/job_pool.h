@@ -16,6 +16,9 @@ typedef struct {
     const child_process *child;
 } job_outcome;
 
+/** Write why a job has failed, in one line. */
+void job_error(const job_outcome *job, char *line, size_t cap);
+
 /** An error of this function is an error of the pool. */
 typedef p2p_status job_fn(void *user, const job_outcome *outcome);
 
