@@ -72,6 +72,27 @@ diverged() {
 }
 check "a run that diverges keeps its curve" diverged
 
+# looks: the colour and the dash type of each series.
+looks() { sed -n "s/^set style line .*'#\(.*\)' .* dashtype \([0-9]\).*/\1-\2/p" script | xargs; }
+# in_panels: the title of each panel, and the numbers of its series.
+in_panels() { sed -n "s/^set title '\(.*\)'.*/\1:/p; s/^ *\$series\([0-9]*\) .*linespoints.*/\1/p" script | xargs; }
+legend() { sed -n "s/^ *keyentry .* title '\(.*\)'.*/\1;/p" script | xargs; }
+panels() {
+    "$P2POPT_LAB" sweep --quiet --output grid --data sample:heart --rounds 20 --nodes 3 --nodes 5 --method cold --method choco \
+        --compressor identity --compressor qinf --seed 1 --seed 2 || return 1
+    plot grid --panels nodes 2>err && is "$(cat err)" "" warnings || return 1
+    is "$(in_panels)" "nodes 3: 0 1 2 3 nodes 5: 4 5 6 7" panels || return 1
+    each="0072b2-1 0072b2-2 d55e00-1 d55e00-2"
+    is "$(looks)" "$each $each" "colours and dashes" || return 1
+    is "$(legend)" "cold, identity; cold, qinf; choco, identity; choco, qinf;" legend || return 1
+    is "$(grep -c '>choco, qinf</text>' plot.svg) $(grep -c '>Rounds<' plot.svg)" "1 2" "entries and labels" || return 1
+    plot grid --panels method --legend a --legend b --legend c --legend d -o grid.png || return 1
+    is "$(in_panels) $(legend)" "cold: 0 1 4 5 choco: 2 3 6 7 a; b; c; d;" "by method"
+}
+check "panels follow one setting, colours the next, and line styles the others" panels
+check "panels need a setting that varies" refuses "varies in grid: nodes, method, compressor, seed" grid --panels rounds
+check "panels need a sweep" refuses '--panels nodes: "run" has no settings' grid run --panels nodes
+
 marks() { sed -n "s/^set label at \([^,]*\),.* # \(.*\)/\2 \1/p" script | xargs; }
 of_failures() {
     "$P2POPT" run --nodes 6 --data sample:heart --method cold --search no --rounds 600 --tolerance 0 --report-every 1 --allow-missing \

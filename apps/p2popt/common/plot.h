@@ -17,6 +17,13 @@ typedef struct {
     size_t count;
 } plot_series;
 
+/** How and where a series is drawn. Each index counts from 0, and new legend entries come in the order of theirs. */
+typedef struct {
+    size_t colour, dash;
+    size_t entry; /* in the legend. It selects the marker, and series in different panels can share it */
+    size_t panel;
+} plot_look;
+
 typedef enum { PLOT_FAILURE, PLOT_RETURN, PLOT_NO_EVENT } plot_event;
 
 extern const char *const plot_event_names[PLOT_NO_EVENT];
@@ -48,6 +55,9 @@ typedef struct {
     plot_axis x, y;
     const plot_series *series;
     size_t count;
+    const plot_look *looks;    /* one for each series. NULL: each has its own colour and legend entry */
+    const char *const *panels; /* their titles. They share the ranges of the axes, and the legend */
+    size_t panel_count;        /* 0: one pair of axes */
     const plot_mark *marks;
     size_t mark_count;
     double width; /* centimetres; 0: 14. The height follows from the width and the legend */

@@ -72,7 +72,7 @@ value_at(const curve *c, curve_quantity q, double round)
 static bool
 repeats(const curve *a, const curve *b)
 {
-    return a != b && strcmp(a->label, b->label) == 0;
+    return a != b && strcmp(a->label, b->label) == 0 && strcmp(a->keys.panel, b->keys.panel) == 0;
 }
 
 static plot_point
@@ -111,6 +111,31 @@ add_marks(curve_chart *self, const curve *c, curve_quantity x, double until)
                 (plot_mark){ self->chart.count, curve_event(c, i), c->samples[i].of[x] };
 }
 
+/* A series takes each part of its look from an earlier one that agrees in it, or else the next unused one. */
+static plot_look
+choose_look(curve_chart *self, const curve *c)
+{
+    plot_look look = self->used;
+
+    for (size_t i = 0; i < self->chart.count; i++) {
+        const curve *other = self->sources[i];
+
+        if (strcmp(other->keys.colour, c->keys.colour) == 0)
+            look.colour = self->looks[i].colour;
+        if (strcmp(other->keys.dash, c->keys.dash) == 0)
+            look.dash = self->looks[i].dash;
+        if (strcmp(other->label, c->label) == 0)
+            look.entry = self->looks[i].entry;
+        if (strcmp(other->keys.panel, c->keys.panel) == 0)
+            look.panel = self->looks[i].panel;
+    }
+    self->used.colour += look.colour == self->used.colour;
+    self->used.dash += look.dash == self->used.dash;
+    self->used.entry += look.entry == self->used.entry;
+    self->used.panel += look.panel == self->used.panel;
+    return look;
+}
+
 /* The first repetition adds the series. It ends with the shortest repetition. */
 static void
 add_series(curve_chart *self, const curve_set *set, const curve *first, chart_axes axes)
@@ -131,8 +156,27 @@ add_series(curve_chart *self, const curve_set *set, const curve *first, chart_ax
         points[i] = mean_point(set, c, c->samples[i].of, axes);
     if (set->of_compressors > 0)
         qsort(points, c->count, sizeof *points, compare_y);
+    self->looks[self->chart.count] = choose_look(self, c);
+    self->sources[self->chart.count] = c;
     self->series[self->chart.count++] = (plot_series){ c->label, points, c->count };
     self->point_count += c->count;
+}
+
+static p2p_status
+name_panels(curve_chart *self, const char *setting)
+{
+    if (self->used.panel > CHART_PANELS_MAX)
+        return p2p_fail(P2P_EINVAL, "--panels %.80s: found %zu values: expected at most %d", setting,
+                        self->used.panel, CHART_PANELS_MAX);
+    for (size_t i = 0; i < self->chart.count; i++) {
+        if (*self->sources[i]->keys.panel == '\0')
+            return p2p_fail(P2P_EINVAL, "--panels %.80s: \"%s\" has no settings: expected a table from sweep",
+                            setting, self->series[i].label);
+        self->panels[self->looks[i].panel] = self->sources[i]->keys.panel;
+    }
+    self->chart.panels = self->panels;
+    self->chart.panel_count = self->used.panel;
+    return P2P_OK;
 }
 
 /* ---- axes */
@@ -215,11 +259,17 @@ curve_chart_open(curve_chart *self, const curve_set *set, chart_axes axes)
         samples += set->curves[i].count;
     self->chart.style = set->of_compressors > 0 ? PLOT_POINTS : PLOT_LINES;
     self->chart.series = self->series = calloc(set->count, sizeof *self->series);
+    self->chart.looks = self->looks = calloc(set->count, sizeof *self->looks);
+    self->sources = calloc(set->count, sizeof(const curve *));
+    if (self->series == NULL || self->looks == NULL || self->sources == NULL)
+        return p2p_fail(P2P_ENOMEM, "no memory for %zu curves", set->count);
     self->chart.marks = self->marks = calloc(samples, sizeof *self->marks);
-    if ((self->points = calloc(samples, sizeof *self->points)) == NULL || self->series == NULL || self->marks == NULL)
+    if ((self->points = calloc(samples, sizeof *self->points)) == NULL || self->marks == NULL)
         return p2p_fail(P2P_ENOMEM, "no memory for %zu points", samples);
     for (size_t i = 0; i < set->count; i++)
         add_series(self, set, &set->curves[i], axes);
+    if (set->panels != NULL)
+        P2P_TRY(name_panels(self, set->panels));
     P2P_TRY(set_axes(self, axes));
     return check_points(&self->chart);
 }
@@ -228,6 +278,8 @@ void
 curve_chart_clear(curve_chart *self)
 {
     free(self->series);
+    free(self->looks);
+    free(self->sources);
     free(self->points);
     free(self->marks);
 }

@@ -27,7 +27,7 @@ const quantity_names curve_quantities[CURVE_QUANTITIES] = {
     { "validation-accuracy", "validation_accuracy", "", "Validation accuracy", false },
 };
 
-enum { LABEL_SIZE = sizeof((curve *)0)->label, PATH_SIZE = 4400 };
+enum { LABEL_SIZE = CURVE_LABEL_SIZE, PATH_SIZE = 4400 };
 
 /* ---- the set */
 
@@ -65,6 +65,7 @@ add_curve(curve_set *self, const char *label)
     self->curves = curves;
     curves[self->count] = (curve){ .samples = NULL };
     append(curves[self->count].label, label);
+    append(curves[self->count].keys.colour, label);
     return &curves[self->count++];
 }
 
@@ -194,22 +195,40 @@ read_folder(curve_set *self, const char *folder)
 
 /* ---- sweeps */
 
+static bool
+is_column(const char *columns, const char *name)
+{
+    return name != NULL && strncmp(columns, name, strlen(name)) == 0 && columns[strlen(name)] == '\t';
+}
+
+static void
+append_item(char list[LABEL_SIZE], const char *text)
+{
+    append(list, *list != '\0' ? ", " : "");
+    append(list, text);
+}
+
 /* Label a row by its settings except the seed, and cut it after them. Returns false if the row is too short. */
 static bool
-label_row(char label[LABEL_SIZE], const char *columns, char *row)
+label_row(curve *c, const char *panels, const char *columns, char *row)
 {
     char text[LABEL_SIZE];
 
-    while (strncmp(columns, "end\t", 4) != 0) {
+    while (!is_column(columns, "end")) {
         const int name = (int)strcspn(columns, "\t"), value = (int)strcspn(row, "\t");
         const char *cell = table_cell_text(row);
-        const bool is_spec = strncmp(columns, "method\t", 7) == 0 || strncmp(columns, "compressor\t", 11) == 0;
+        const bool is_spec = is_column(columns, "method") || is_column(columns, "compressor");
 
         if (columns[name] == '\0' || row[value] == '\0')
             return false;
-        snprintf(text, sizeof text, "%s%.*s%s%.*s", *label != '\0' ? ", " : "", is_spec ? 0 : name, columns,
-                 is_spec ? "" : " ", (int)strcspn(cell, "\t"), cell);
-        append(label, strncmp(columns, "seed\t", 5) != 0 ? text : "");
+        snprintf(text, sizeof text, "%.*s%s%.*s", is_spec ? 0 : name, columns, is_spec ? "" : " ",
+                 (int)strcspn(cell, "\t"), cell);
+        if (is_column(columns, panels))
+            append(c->keys.panel, text);
+        else if (!is_column(columns, "seed")) {
+            append_item(c->label, text);
+            append_item(*c->keys.colour == '\0' ? c->keys.colour : c->keys.dash, text);
+        }
         columns += name + 1;
         row += value + 1;
     }
@@ -220,22 +239,43 @@ label_row(char label[LABEL_SIZE], const char *columns, char *row)
 static p2p_status
 read_row(curve_set *self, input *in, const char *columns)
 {
-    char label[LABEL_SIZE] = "", path[PATH_SIZE];
+    curve row = { .count = 0 };
+    char path[PATH_SIZE];
 
-    append(label, in->prefix);
-    if (!label_row(label, columns, in->line))
+    append(row.label, in->prefix);
+    if (!label_row(&row, self->panels, columns, in->line))
         return p2p_fail(P2P_EPARSE, "%s:%zu: expected a row of a table from sweep", in->path, in->number);
+    if (*in->prefix != '\0')
+        append_item(*row.keys.colour == '\0' ? row.keys.colour : row.keys.dash, in->prefix);
     snprintf(path, sizeof path, "%s/run.jsonl.failed", table_folder(in->path, in->line).s);
-    if (access(path, F_OK) == 0) {
-        append(label, *label != '\0' ? " (failed)" : "failed");
-        return read_run(self, path, label);
-    }
-    snprintf(path, sizeof path, "%s/run.jsonl", table_folder(in->path, in->line).s);
     if (access(path, F_OK) == 0)
-        return read_run(self, path, *label != '\0' ? label : in->path);
-    fprintf(stderr, "p2popt plot: notice: %s:%zu: skipping this row because %s is missing\n", in->path, in->number,
-            path);
+        append(row.label, *row.label != '\0' ? " (failed)" : "failed");
+    else
+        *strrchr(path, '.') = '\0';
+    if (access(path, F_OK) != 0) {
+        fprintf(stderr, "p2popt plot: notice: %s:%zu: skipping this row because %s is missing\n", in->path,
+                in->number, path);
+        return P2P_OK;
+    }
+    P2P_TRY(read_run(self, path, *row.label != '\0' ? row.label : in->path));
+    self->curves[self->count - 1].keys = row.keys;
     return P2P_OK;
+}
+
+static p2p_status
+check_panels(const char *panels, const char *path, const char *columns)
+{
+    char known[LABEL_SIZE] = "", name[LABEL_SIZE];
+
+    for (size_t length; columns[length = strcspn(columns, "\t")] != '\0' && !is_column(columns, "end");) {
+        if (is_column(columns, panels))
+            return P2P_OK;
+        snprintf(name, sizeof name, "%.*s", (int)length, columns);
+        append_item(known, name);
+        columns += length + 1;
+    }
+    return p2p_fail(P2P_EINVAL, "--panels %.80s: expected a setting that varies in %s: %s", panels, path,
+                    *known != '\0' ? known : "it has none");
 }
 
 static p2p_status
@@ -244,6 +284,8 @@ read_sweep(curve_set *self, input *in)
     char *columns = strdup(next_line(in) ? in->line : "");
     p2p_status st = columns != NULL ? P2P_OK : p2p_fail(P2P_ENOMEM, "%s: no memory for a line", in->path);
 
+    if (st == P2P_OK && self->panels != NULL)
+        st = check_panels(self->panels, in->path, columns);
     while (st == P2P_OK && next_line(in))
         st = read_row(self, in, columns);
     free(columns);
