@@ -1,32 +1,28 @@
-/*
- * Manages the socket file of an ipc://PATH endpoint, because zmq_bind removes whatever it finds at PATH and zmq_close
- * leaves the socket file behind.
- */
+/* Makes and removes the listening socket of an ipc:// endpoint. See socket_file.h. */
 #include "core/transport/zmq/socket_file.h"
 
 #include "core/base/os/os_descriptor.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stddef.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
 
-static const char scheme[] = "ipc://";
-
 static const char *
 path_of(const char *endpoint)
 {
-    return endpoint + strlen(scheme);
+    return endpoint + strlen("ipc://");
 }
 
 /* Returns true if the endpoint names an existing file. A symbolic link is not followed. */
 static bool
 find_file(const char *endpoint, struct stat *file)
 {
-    return strncmp(endpoint, scheme, strlen(scheme)) == 0 && lstat(path_of(endpoint), file) == 0;
+    return path_of(endpoint)[0] != '@' && lstat(path_of(endpoint), file) == 0;
 }
 
 /*
@@ -48,28 +44,53 @@ is_abandoned(const char *path)
     return refused;
 }
 
-p2p_status
-p2pi_socket_file_check(const char *endpoint)
+static p2p_status
+clear_path(const char *endpoint)
 {
     struct stat file;
 
-    if (!find_file(endpoint, &file) || (S_ISSOCK(file.st_mode) && is_abandoned(path_of(endpoint))))
+    if (!find_file(endpoint, &file))
         return P2P_OK;
-    return p2p_fail(P2P_EIO, "%s cannot be bound: %s: expected an unused path", endpoint,
-                    S_ISSOCK(file.st_mode) ? "the socket is in use" : "a file with this name exists");
+    if (!S_ISSOCK(file.st_mode) || !is_abandoned(path_of(endpoint)))
+        return p2p_fail(P2P_EIO, "%s cannot be bound: %s: expected an unused path", endpoint,
+                        S_ISSOCK(file.st_mode) ? "the socket is in use" : "a file with this name exists");
+    unlink(path_of(endpoint));
+    return P2P_OK;
 }
 
-ino_t
-p2pi_socket_file_inode(const char *endpoint)
+static ino_t
+inode_of(const char *endpoint)
 {
     struct stat file;
 
     return find_file(endpoint, &file) && S_ISSOCK(file.st_mode) ? file.st_ino : 0;
 }
 
+p2p_status
+p2pi_socket_file_listen(const char *endpoint, int *fd, ino_t *inode)
+{
+    struct sockaddr_un at = { .sun_family = AF_UNIX };
+    const size_t len = strlen(path_of(endpoint));
+
+    *fd = -1;
+    *inode = 0;
+    if (len >= sizeof at.sun_path)
+        return p2p_fail(P2P_EIO, "%s cannot be bound: %s", endpoint, strerror(ENAMETOOLONG));
+    P2P_TRY(clear_path(endpoint));
+    memcpy(at.sun_path, path_of(endpoint), len);
+    if (at.sun_path[0] == '@')
+        at.sun_path[0] = '\0';
+    if ((*fd = p2pi_os_socket(AF_UNIX, SOCK_STREAM)) < 0 ||
+        bind(*fd, (const struct sockaddr *)&at, (socklen_t)(offsetof(struct sockaddr_un, sun_path) + len)) != 0 ||
+        listen(*fd, SOMAXCONN) != 0)
+        return p2p_fail(P2P_EIO, "%s cannot be bound: %s", endpoint, strerror(errno));
+    *inode = inode_of(endpoint);
+    return P2P_OK;
+}
+
 void
 p2pi_socket_file_remove(const char *endpoint, ino_t inode)
 {
-    if (inode != 0 && inode == p2pi_socket_file_inode(endpoint))
+    if (inode != 0 && inode == inode_of(endpoint))
         unlink(path_of(endpoint));
 }
