@@ -4,6 +4,7 @@ import itertools
 import logging
 import math
 import os
+import re
 import tempfile
 from collections.abc import Callable
 from pathlib import Path
@@ -13,7 +14,8 @@ import numpy as np
 
 from ._arguments import check_arguments
 from ._data import column_names, data_set
-from ._library import ffi, lib, text
+from ._frame import encode
+from ._library import ffi, lib, pointer, text
 from ._waiting import stoppable
 from .coefficients import CoefficientTable, Term
 from .errors import InvalidArgument, NotSupported, check, new
@@ -73,6 +75,12 @@ class Model:
         self.warnings = _texts(self._info.warnings, self._info.warning_count)
         self.label = text(schema.label.name) or None
         self.columns = [text(schema.columns[i].name) for i in range(schema.column_count)] if named else None
+        self._usage = ffi.new("p2p_model_usage *")
+        lib.p2p_model_get_usage(handle, self._usage)
+        self._levels = [_texts(c.levels, c.level_count) for c in self._inputs()]
+        has_units = bool(schema.units) and any(schema.units[i] for i in range(schema.column_count))
+        has_options = any(set(self._words(option)) - {"auto"} for option in ("na", "offset", "exposure"))
+        self._is_plain = not (any(self._levels) or has_units or has_options)  # finite numbers are the features
 
     def __repr__(self) -> str:
         task = "regression" if self.classes is None else f"{len(self.classes)} classes"
@@ -136,7 +144,7 @@ class Model:
 
     def predict_proba(self, rows: Any) -> np.ndarray:
         """Return probabilities of shape (n, k), ordered like `classes`. Raises NotSupported if the model has none."""
-        result = self._apply(rows)
+        result = self._apply(rows, wants_probabilities=True)
         if self.classes is None or not result.probabilities:
             raise NotSupported("the model has no probabilities: expected a classifier whose scores are logits")
         return _copy(result.probabilities, result.rows, len(self.classes))
@@ -154,60 +162,92 @@ class Model:
         else:
             Path(path).write_bytes(self._document)
 
+    def to_sklearn(self) -> Any:
+        """Return a fitted sklearn.pipeline.Pipeline that makes the same predictions, and does not need p2popt.
+
+        Its steps are "columns", which imputes and encodes a DataFrame, and the estimator "model", whose weights
+        include the scaling. If the training data had no column names, it takes an array.
+        Its classes are sorted, and a model for trials predicts
+        probabilities. Unlike p2popt, it needs plain numbers, and each level in its exact spelling.
+
+        Raises:
+            NotSupported: scikit-learn has no such estimator, as for the kinds "rvfl" and "factors".
+            ImportError: scikit-learn is not installed, or pandas for a model with column names.
+        """
+        response, offset, exposure = text(self._usage.response), self._words("offset"), self._words("exposure")
+        if self.kind not in ("linear", "relu", "tanh"):
+            raise NotSupported(f"scikit-learn has no model of the kind {self.kind}: expected linear, relu or tanh")
+        if (offset or exposure) and (self.kind != "linear" or self.columns is None):
+            raise NotSupported("the model has an offset column: expected a linear model with column names")
+        from ._pipeline import Column, Inputs, Network, pipeline_of
+
+        keys = self.columns or range(len(self._levels))
+        columns = [Column(k, levels, c.mean) for k, levels, c in zip(keys, self._levels, self._inputs())]
+        imputes = self._info.schema.missing != lib.P2P_MISSING_ERROR
+        inputs = Inputs(columns, imputes, self._words("na"), "".join(offset), "".join(exposure))
+        return pipeline_of(
+            inputs, Network(self.kind, self.arrays, self.classes, bool(self._usage.has_logits), response)
+        )
+
+    def _inputs(self) -> list[Any]:
+        return [self._info.schema.columns[i] for i in range(self._info.schema.column_count)]
+
     def _linear(self) -> list[np.ndarray]:
         if self.kind != "linear":
             raise NotSupported(f"a model of the kind {self.kind} has no coefficients: use its arrays")
         return self.arrays
 
-    def _apply(self, rows: Any) -> Any:
-        return new("p2p_prediction", lambda out: lib.p2p_model_predict(self._handle, self._data(rows), out))
+    def _apply(self, rows: Any, wants_probabilities: bool = False) -> Any:
+        data = self._data(rows)
+        if not isinstance(data, np.ndarray):
+            return new("p2p_prediction", lambda out: lib.p2p_model_predict(self._handle, data, out))
+        arguments = self._handle, *data.shape, pointer("double", data), wants_probabilities
+        return new("p2p_prediction", lambda out: lib.p2p_model_predict_dense(*arguments, out))
 
     def _data(self, rows: Any) -> Any:
-        """Return a p2p_data. Tabular rows go through a file, so that the library handles levels and missing
-        values."""
+        """Return a p2p_data, or an array whose numbers are already the features."""
         if isinstance(rows, (str, os.PathLike)):
             return _log_notices(_until_interrupted(lambda: self._read(rows)))
-        if hasattr(rows, "tocsr") or self._info.schema.column_count == 0:
+        if hasattr(rows, "tocsr"):
             return data_set(rows)
-        with tempfile.TemporaryDirectory() as folder:
-            path = os.path.join(folder, "rows")
-            try:
-                return self._read_through(path, rows)
-            except InvalidArgument as error:
-                raise InvalidArgument(str(error).replace(folder + os.sep, "")) from None
-
-    def _read_through(self, path: str, rows: Any) -> Any:
         if self.columns is not None and hasattr(rows, "to_csv"):
-            self._frame(rows).to_csv(path, index=False)
-            return _log_notices(self._read(f"csv:header=yes,rows=all,delimiter=comma,decimal=point:{path}"))
-        with open(path, "wb") as file:
-            np.save(file, self._table(rows))
-        return self._read(f"npy:{path}")
+            return self._data_of_frame(rows, self.columns)
+        table = np.asarray(rows)
+        if not self._levels:
+            return table if _are_finite(table) else data_set(rows)
+        if table.ndim != 2 or table.shape[1] != len(self._levels):
+            raise InvalidArgument(f"rows of shape {table.shape}: expected (n, {len(self._levels)})")
+        if self._is_plain and _are_finite(table):
+            return table
+        names = self.columns or [None] * len(self._levels)
+        data = encode(self._handle, list(zip(names, table.T, map(bool, self._levels))), len(table))
+        return _log_notices(data) if self.columns else data
 
-    def _frame(self, rows: Any) -> Any:
-        """Prepare a frame for CSV. Booleans and narrow floats become float64, as in `fit`, because their text forms
-        would be read back as different values."""
-        frame = rows.set_axis(column_names(rows), axis=1)
-        schema = self._info.schema
-        columns = [schema.label, *schema.columns[0 : schema.column_count]]
-        levels = {text(column.name): _texts(column.levels, column.level_count) for column in columns}
-        numbers = {name for name in self.columns if not levels[name]}
-        frame = frame.astype({name: float for name, t in frame.dtypes.items() if name in numbers and t.kind in "bf"})
-        for name in levels.keys() & set(frame.columns):
-            # pandas reads the levels TRUE and true as a boolean, and writes it as True.
-            spellings = {level.capitalize(): level for level in levels[name] if level.lower() in ("true", "false")}
-            if spellings and len(spellings) == len(levels[name]):
-                frame[name] = frame[name].map(lambda value: spellings.get(str(value), value))
-        return frame
+    def _data_of_frame(self, frame: Any, needed: list[str]) -> Any:
+        """Other columns are left out, unless the library may need them to find a name in another spelling."""
+        names = column_names(frame)
+        places = {name: place for place, name in enumerate(names)}
+        needed = [*needed, *self._words("offset"), *self._words("exposure")]
+        if len(places) == len(names) and places.keys() >= set(needed):
+            frame, names = frame if names == needed else frame.iloc[:, [places[name] for name in needed]], needed
+            are_numbers = all(isinstance(dtype, np.dtype) and dtype.kind in "biuf" for dtype in frame.dtypes)
+            if self._is_plain and are_numbers and _are_finite(table := frame.to_numpy(np.float64)):
+                return table
+        levels = dict(zip(needed, self._levels))
+        columns = [(name, series, bool(levels.get(name))) for name, (_, series) in zip(names, frame.items())]
+        return _log_notices(encode(self._handle, columns, len(frame)))
 
-    def _table(self, rows: Any) -> np.ndarray:
-        table, width = np.asarray(rows), self._info.schema.column_count
-        if table.ndim != 2 or table.shape[1] != width:
-            raise InvalidArgument(f"rows of shape {table.shape}: expected (n, {width})")
-        return np.where(np.equal(table, None), "", table).astype(str) if table.dtype == object else table
+    def _words(self, option: str) -> list[str]:
+        """Return the items of an option of the training data, in which parentheses quote."""
+        return [a or b for a, b in re.findall(r"\((.*?)\)(?=/|$)|([^/]+)", text(getattr(self._usage, option).s))]
 
     def _read(self, path: str | os.PathLike) -> Any:
         return new("p2p_data", lambda out: lib.p2p_model_read_rows(self._handle, os.fsencode(path), out))
+
+
+def _are_finite(table: np.ndarray) -> bool:
+    """Only the library's reader can judge other values, such as NaN."""
+    return table.ndim == 2 and table.size > 0 and table.dtype.kind in "biuf" and bool(np.isfinite(table).all())
 
 
 def _until_interrupted(read: Callable[[], Any]) -> Any:

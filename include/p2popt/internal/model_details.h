@@ -70,6 +70,39 @@ typedef struct {
 P2P_API p2p_status p2p_model_of_run(p2p_model **out, const p2p_problem *problem, const double *x,
                                     const p2p_training *training);
 
+/** What a prediction needs besides p2p_model_info. */
+typedef struct {
+    p2p_text na, offset, exposure; /* these options of the training data, or "" */
+    int has_logits;
+    const char *response; /* "score", "count" or "probability", as `predicts` in p2popt-results(5) */
+} p2p_model_usage;
+
+P2P_API void p2p_model_get_usage(const p2p_model *self, p2p_model_usage *out);
+
+/** A column of numbers, or of words that are each stored once. */
+typedef struct {
+    const char *name;         /* NULL in all columns, if they are matched by their order */
+    const double *numbers;    /* one for each row, with NaN if it is missing; NULL: the column has words */
+    const size_t *codes;      /* for each row, the index of its word. A larger index is a missing value */
+    const char *const *words; /* as in a CSV file with a decimal point. True and False are also the numbers 1 and 0 */
+    size_t word_count;
+} p2p_frame_column;
+
+typedef struct p2p_frame {
+    size_t rows, width;
+    const p2p_frame_column *columns;
+} p2p_frame;
+
+/** Like p2p_model_read_rows, for a table in memory, which is borrowed during the call. */
+P2P_API p2p_status p2p_model_take_rows(const p2p_model *self, const p2p_frame *frame, p2p_data **out);
+
+/**
+ * Like p2p_model_predict, for rows x features finite numbers in row-major order, which are not copied. The result has
+ * probabilities only on request, because they can cost more than the scores.
+ */
+P2P_API p2p_status p2p_model_predict_dense(const p2p_model *self, size_t rows, size_t features, const double *values,
+                                           int wants_probabilities, p2p_prediction **out);
+
 #ifdef __cplusplus
 }
 #endif

@@ -403,3 +403,16 @@ p2p_data_read_as(p2p_data **out, const char *path, const p2p_schema *given)
     p2pi_scan_destroy(&s);
     return st;
 }
+
+p2p_status
+p2pi_data_read_frame(p2p_data **out, const char *spec, const struct p2p_frame *frame, const p2p_schema *schema)
+{
+    p2pi_scan *s;
+    p2p_status st;
+
+    *out = NULL;
+    P2P_TRY(p2pi_scan_of_frame(&s, spec, frame, schema));
+    st = read_rows(out, s, schema, &all_rows, "");
+    p2pi_scan_destroy(&s);
+    return st;
+}

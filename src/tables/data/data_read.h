@@ -11,6 +11,10 @@
 p2p_status p2pi_data_read_with_scan(p2p_data **out, p2pi_scan **scan, const char *path, const p2p_shard *shard,
                                     size_t tolerated);
 
+/** As p2p_data_read_as, for columns in memory; see p2pi_scan_of_frame. */
+p2p_status p2pi_data_read_frame(p2p_data **out, const char *spec, const struct p2p_frame *frame,
+                                const p2p_schema *schema);
+
 /** Scan one site's file and check it against the options of the shard spec. */
 p2p_status p2pi_site_scan(p2pi_scan **out, const char *path, const p2pi_shard_rule *rule, p2pi_table_owner *owner);
 

@@ -37,6 +37,7 @@ libinternal_la_SOURCES += \
 	%D%/formats/foreign_formats.c %D%/formats/foreign_formats.h \
 	%D%/formats/libsvm.c \
 	%D%/formats/lines.c %D%/formats/lines.h \
+	%D%/formats/memory_columns.c \
 	%D%/formats/npy_arrays.c %D%/formats/npy_arrays.h \
 	%D%/formats/npy_rows.c \
 	%D%/table/auxiliary_columns.c %D%/table/auxiliary_columns.h \

@@ -203,6 +203,8 @@ p2pi_origin_open(p2pi_origin *o)
     FILE *pipe;
 
     memcpy(input->file, input->path, sizeof input->file);
+    if (input->frame != NULL)
+        return P2P_OK;
     if (o->format != &p2pi_format_npz)
         P2P_TRY(p2pi_foreign_format_refuse(input->path));
     if (stat(input->path, &s) != 0 || !S_ISFIFO(s.st_mode))

@@ -367,6 +367,24 @@ p2pi_scan_new(p2pi_scan **out, const char *path, const char *site, const p2p_sch
 }
 
 p2p_status
+p2pi_scan_of_frame(p2pi_scan **out, const char *spec, const struct p2p_frame *frame, const p2p_schema *schema)
+{
+    p2pi_scan *self = *out = calloc(1, sizeof *self);
+    p2p_status st;
+
+    if (self == NULL)
+        return p2pi_fail_memory("data", sizeof *self);
+    st = p2pi_origin_find(&self->origin, spec);
+    self->origin.format = &p2pi_format_frame;
+    self->origin.input.frame = frame;
+    if (st == P2P_OK)
+        st = first_pass(self, "", schema);
+    if (st != P2P_OK)
+        p2pi_scan_destroy(out);
+    return st;
+}
+
+p2p_status
 p2pi_scan_of_site(p2pi_scan **out, const char *path, p2pi_table_owner *owner)
 {
     return scan_file(out, path, "", NULL, owner);

@@ -39,6 +39,9 @@ p2p_status p2pi_scan_check(const p2pi_origin *origin, const char *site);
  * @param site, schema as for p2pi_table_open.
  */
 p2p_status p2pi_scan_new(p2pi_scan **out, const char *path, const char *site, const p2p_schema *schema);
+/** The same for columns in memory. `spec` is "csv:OPTIONS:NAME", with a name for the messages. */
+p2p_status p2pi_scan_of_frame(p2pi_scan **out, const char *spec, const struct p2p_frame *frame,
+                              const p2p_schema *schema);
 
 typedef struct {
     const char *name;                                 /* of the site */

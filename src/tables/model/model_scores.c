@@ -1,6 +1,7 @@
 /* Checks the arrays of a model, and applies them to rows. */
 #include "tables/model/model_scores.h"
 
+#include "core/base/dense/dense.h"
 #include "core/base/fail.h"
 #include "tables/data/dataset.h"
 #include "tables/problems/random_network.h"
@@ -87,21 +88,48 @@ multiply(const p2p_array *w, const double *x, double *y)
         p2pi_rows_times(&rows, pick, x, y + pick.first);
 }
 
-/* z becomes the scores of a row. The first layer keeps sparse rows sparse. */
+/* z = W a + b for each row a of a block, with the layer's arrays W and b. Sparse rows stay sparse. */
 static void
-apply_layers(const p2pi_predictor *self, const p2pi_rows *rows, size_t row, double *z, double *hidden)
+apply_layer(const p2p_array *layer, const p2pi_rows *rows, p2pi_pick block, double *z)
 {
-    const p2p_array *a = self->arrays;
+    const double *w = layer[0].data, *b = layer[1].data;
+    const size_t outputs = layer->rows, inputs = layer->cols;
+    double column[P2PI_BLOCK];
 
-    for (size_t k = 0; k < a->rows; k++)
-        p2pi_rows_times(rows, (p2pi_pick){ NULL, row, 1 }, (const double *)a->data + k * a->cols, &z[k]);
-    for (size_t l = 0; l < self->count; l += 2) {
-        if (l > 0)
-            multiply(&a[l], hidden, z);
-        for (size_t k = 0; k < a[l].rows; k++) {
-            z[k] += ((const double *)a[l + 1].data)[k];
-            hidden[k] = self->kind == P2P_MODEL_TANH ? tanh(z[k]) : fmax(z[k], 0);
-        }
+    for (size_t j = 0; j < block.count; j++)
+        for (size_t k = 0; k < outputs; k++)
+            z[j * outputs + k] = b[k];
+    if (rows->columns == NULL && outputs > 1) {
+        p2pi_dense_multiply(P2P_F64, block.count, outputs, inputs,
+                            (p2pi_dense_factor){ rows->values + block.first * inputs, inputs, false },
+                            (p2pi_dense_factor){ w, inputs, true }, (p2pi_dense_product){ z, outputs, true });
+        return;
+    }
+    for (size_t k = 0; k < outputs; k++) {
+        p2pi_rows_times(rows, block, w + k * inputs, column);
+        for (size_t j = 0; j < block.count; j++)
+            z[j * outputs + k] += column[j];
+    }
+}
+
+static void
+activate(p2p_model_kind kind, size_t count, const double *z, double *hidden)
+{
+    for (size_t i = 0; i < count && kind == P2P_MODEL_TANH; i++)
+        hidden[i] = tanh(z[i]);
+    for (size_t i = 0; i < count && kind != P2P_MODEL_TANH; i++)
+        hidden[i] = z[i] > 0 ? z[i] : 0;
+}
+
+/* z becomes the scores of a block of rows. */
+static void
+apply_layers(const p2pi_predictor *self, const p2pi_rows *rows, p2pi_pick block, double *z, double *hidden)
+{
+    apply_layer(self->arrays, rows, block, z);
+    for (const p2p_array *layer = self->arrays + 2; layer < self->arrays + self->count; layer += 2) {
+        activate(self->kind, block.count * layer->cols, z, hidden);
+        apply_layer(layer, &(p2pi_rows){ .rows = block.count, .cols = layer->cols, .values = hidden },
+                    (p2pi_pick){ NULL, 0, block.count }, z);
     }
 }
 
@@ -113,11 +141,13 @@ score_by_layers(const p2pi_predictor *self, const p2pi_rows *rows, const p2p_arr
 
     for (size_t l = 0; l < self->count; l++)
         widest = self->arrays[l].rows > widest ? self->arrays[l].rows : widest;
-    if ((work = calloc(2 * widest, sizeof *work)) == NULL)
-        return p2pi_fail_memory("layer", 2 * widest * sizeof *work);
-    for (size_t j = 0; j < rows->rows; j++) {
-        apply_layers(self, rows, j, work, work + widest);
-        memcpy((double *)scores->data + j * scores->cols, work, scores->cols * sizeof *work);
+    const size_t entries = P2PI_BLOCK * widest;
+
+    if ((work = calloc(2 * entries, sizeof *work)) == NULL)
+        return p2pi_fail_memory("layer", 2 * entries * sizeof *work);
+    for (p2pi_pick block = { NULL, 0, 0 }; p2pi_pick_next(&block, rows->rows, P2PI_BLOCK);) {
+        apply_layers(self, rows, block, work, work + entries);
+        memcpy((double *)scores->data + block.first * scores->cols, work, block.count * scores->cols * sizeof *work);
     }
     free(work);
     return P2P_OK;

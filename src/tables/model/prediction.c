@@ -1,11 +1,13 @@
 /* Turns a model's scores into classes and probabilities, and measures the quality of the predictions. */
 #include "core/base/fail.h"
 #include "core/base/host.h"
+#include "tables/data/dataset.h"
 #include "tables/model/model_scores.h"
 #include "tables/model/model_state.h"
 
 #include <math.h>
 #include <p2popt/internal/data_details.h>
+#include <p2popt/internal/model_details.h>
 #include <stdbool.h>
 #include <stdlib.h>
 
@@ -13,7 +15,7 @@ typedef struct {
     p2p_array scores;
     size_t classes;             /* 0: a regression */
     const double *class_labels; /* the label of each class */
-    const double *labels;       /* the true label of each row; NaN: none */
+    const double *labels;       /* the true label of each row, or NaN; NULL: no row has one */
 } scored_rows;
 
 /* A binary classifier with one output has that score for class 1, and the score 0 for class 0. */
@@ -71,7 +73,7 @@ measure_regression(const scored_rows *self, p2p_prediction *q)
 {
     double mean = 0, variation = 0, errors = 0;
 
-    for (size_t j = 0; j < self->scores.rows; j++) {
+    for (size_t j = 0; self->labels != NULL && j < self->scores.rows; j++) {
         const double label = self->labels[j], step = label - mean;
 
         if (isnan(label))
@@ -100,7 +102,7 @@ measure_classes(const scored_rows *self, p2p_prediction *q)
 {
     size_t right = 0;
 
-    for (size_t j = 0; j < self->scores.rows; j++)
+    for (size_t j = 0; self->labels != NULL && j < self->scores.rows; j++)
         if (!isnan(self->labels[j])) {
             q->labelled++;
             q->unknown_labels += true_class(self, j) == self->classes;
@@ -220,7 +222,7 @@ classify(const scored_rows *self, bool logits, p2p_prediction *out)
 }
 
 static p2p_status
-predict(const p2p_model *model, const p2p_data *rows, p2p_prediction *out)
+predict(const p2p_model *model, const p2p_data *rows, bool wants_probabilities, p2p_prediction *out)
 {
     scored_rows scored = { .classes = model->schema.class_count,
                            .class_labels = model->schema.classes,
@@ -237,21 +239,21 @@ predict(const p2p_model *model, const p2p_data *rows, p2p_prediction *out)
                              .r2 = NAN };
     P2P_TRY(st);
     if (scored.classes > 0)
-        return classify(&scored, model->predictor.logits, out);
+        return classify(&scored, model->predictor.logits && wants_probabilities, out);
     if (model->predictor.response != P2PI_RESPONSE_PROBABILITY)
         measure_regression(&scored, out);
     return P2P_OK;
 }
 
-p2p_status
-p2p_model_predict(const p2p_model *self, const p2p_data *rows, p2p_prediction **out)
+static p2p_status
+new_prediction(const p2p_model *self, const p2p_data *rows, bool wants_probabilities, p2p_prediction **out)
 {
     p2p_status st;
 
     if (out != NULL)
         *out = NULL;
     if (self == NULL || rows == NULL || out == NULL)
-        return p2pi_fail_null(__func__);
+        return p2pi_fail_null("p2p_model_predict");
     if (self->predictor.kind == P2P_MODEL_NONE)
         return p2p_fail(P2P_ENOTSUP,
                         "the model's problem makes no predictions: expected a regression or a classifier");
@@ -260,10 +262,25 @@ p2p_model_predict(const p2p_model *self, const p2p_data *rows, p2p_prediction **
                         self->schema.features);
     if ((*out = malloc(sizeof **out)) == NULL)
         return p2pi_fail_memory("prediction", sizeof **out);
-    st = predict(self, rows, *out);
+    st = predict(self, rows, wants_probabilities, *out);
     if (st != P2P_OK)
         p2p_prediction_destroy(out);
     return st;
+}
+
+p2p_status
+p2p_model_predict(const p2p_model *self, const p2p_data *rows, p2p_prediction **out)
+{
+    return new_prediction(self, rows, true, out);
+}
+
+p2p_status
+p2p_model_predict_dense(const p2p_model *self, size_t rows, size_t features, const double *values,
+                        int wants_probabilities, p2p_prediction **out)
+{
+    const p2p_data data = { .rows = { .rows = rows, .cols = features, .values = values } };
+
+    return new_prediction(self, &data, wants_probabilities, out);
 }
 
 void

@@ -52,6 +52,7 @@ typedef struct {
     p2pi_table_param param;
     const char *columns; /* the `columns` setting (see p2popt-swarm(5)), or NULL */
     bool may_grow;       /* a logger may be writing the file, so a last line without a line end is ignored */
+    const struct p2p_frame *frame; /* columns in memory that take the place of the file, or NULL */
 } p2pi_input;
 
 /** An open tabular file. */
@@ -94,5 +95,7 @@ typedef struct {
 } p2pi_format;
 
 extern const p2pi_format p2pi_format_libsvm, p2pi_format_csv, p2pi_format_npy, p2pi_format_npz;
+/** Reads input->frame. It has the options of the format csv, and no spec can name it. */
+extern const p2pi_format p2pi_format_frame;
 
 #endif
