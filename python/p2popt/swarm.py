@@ -70,13 +70,14 @@ class Swarm:
         file: Path | None = None,
         host: Host = Host(),
         seat: _launch.Seat | None = None,
+        _tensor_names: int = 0,
         **settings: Setting,
     ) -> None:
         if isinstance(nodes, str):
             raise InvalidArgument(f"nodes={nodes!r}: expected a list of endpoints. Swarm.read reads a file")
         check_arguments(Swarm.__init__, locals(), besides=("host", "seat"))
         self._arguments: dict[str, Any] = dict(nodes=nodes, rank=rank, key=key, listen=listen, file=file, **settings)
-        self._arguments.update(host=host, seat=seat)
+        self._arguments.update(host=host, seat=seat, _tensor_names=_tensor_names)
         self.key = None if seat else key or os.environ.get("P2POPT_KEY")
         self.listen, self.host, self._seat = listen, host, seat
         if file is None and seat:
@@ -85,6 +86,7 @@ class Swarm:
             self.handle = new("p2p_swarm", lib.p2p_swarm_new)
         else:
             self.handle = new("p2p_swarm", lib.p2p_swarm_read, os.fsencode(file))
+        lib.p2p_swarm_set_tensor_names(self.handle, _tensor_names)
         for name, value in settings.items():
             check(lib.p2p_swarm_set(self.handle, _key(name), _value(value)))
         if names_own_compressor(f"{self['compressor']} {self['method'].partition(':')[2]}"):

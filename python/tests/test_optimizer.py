@@ -665,9 +665,8 @@ def test_attributes_and_hooks_belong_to_the_wrapped_optimizer():
     optimizer = Optimizer(inner, model, exact_swarm(1, rank=0, chunk_size=64))
     optimizer.param_groups = [{**inner.param_groups[0], "lr": 1e-3}]
     assert inner.param_groups[0]["lr"] == 1e-3 and "lr: 0.001" in repr(optimizer)
-    for duplicate in pickle.dumps, copy.deepcopy:
-        with pytest.raises(TypeError, match="state_dict"):
-            duplicate(optimizer)
+    for duplicate in pickle.loads(pickle.dumps(optimizer)), copy.deepcopy(optimizer):
+        assert type(duplicate) is type(inner) and duplicate.state_dict() == inner.state_dict()
     if hasattr(inner, "register_step_pre_hook"):
         optimizer.register_step_pre_hook(lambda *_: calls.append("before"))
         optimizer.register_step_post_hook(lambda *_: calls.append("after"))

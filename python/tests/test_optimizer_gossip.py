@@ -82,8 +82,10 @@ def test_adam_finds_the_optimum_on_non_iid_data(topology, caplog):
     assert "biased" not in caplog.text
 
 
-@pytest.mark.parametrize("make, keys", [(adam, {"method": "cold"}), (lambda m, _: torch.optim.RMSprop(m, 0.1), {})])
-def test_a_named_method_and_other_optimizers_combine_updates_and_warn(make, keys, caplog):
+@pytest.mark.parametrize(
+    "make, keys", [(adam, {"method": "cold"}), (lambda m, _: torch.optim.Adamax(m, 0.5), {"method": "cold"})]
+)
+def test_a_named_method_combines_updates_and_warns(make, keys, caplog):
     """These cases average the optimizers' updates instead of correcting their gradients, so x stays far below 7.5."""
 
     def node(swarm, rank):
@@ -107,12 +109,23 @@ def test_a_named_method_and_other_optimizers_combine_updates_and_warn(make, keys
             lambda m, rank: Adam([{"params": m[0], "lr": 0.3 + 0.2 * rank}, {"params": m[1], "lr": 1 - 0.2 * rank}]),
             7.5,
         ),
+        (lambda m, _: torch.optim.NAdam(m, 0.5), 7.5),
+        (lambda m, _: torch.optim.RMSprop(m, 0.2), 7.5),
+        (lambda m, _: torch.optim.RMSprop(m, 0.03, momentum=0.9), 7.5),
+        (lambda m, _: torch.optim.Adagrad(m, 3), 7.5),
     ],
-    ids=["amsgrad", "SGD", "momentum and decay", "two optimizers", "groups with other rates at each site"],
+    ids=["amsgrad", "SGD", "momentum and decay", "two optimizers", "groups with other rates at each site"]
+    + ["NAdam", "RMSprop", "RMSprop with momentum", "Adagrad"],
 )
 def test_the_options_of_an_optimizer_keep_the_optimum(make, optimum):
     """The optimum is 9 * 10 / 12. Weight decay adds 1 to each of the four curvatures, which gives 90 / 16."""
     assert solve(make) == pytest.approx(optimum, abs=0.1)
+
+
+@pytest.mark.parametrize("make", [torch.optim.Adamax, lambda m: torch.optim.RMSprop(m, centered=True)])
+def test_the_default_refuses_an_optimizer_that_it_cannot_correct(make):
+    with pytest.raises(p2popt.NotSupported, match="cannot correct (Adamax|RMSprop).*method='cold'"):
+        solve(lambda model, _: make(model))
 
 
 def test_maximize():

@@ -137,6 +137,9 @@ P2P_API const char *p2p_swarm_node_name(const p2p_swarm *self, size_t rank);
  */
 P2P_API size_t p2p_swarm_find_name(const p2p_swarm *self, const char *name);
 
+/** Refuse neighbours that give another hash of the names of their model's tensors. The default, 0, is no hash. */
+P2P_API void p2p_swarm_set_tensor_names(p2p_swarm *self, uint64_t hash);
+
 /** The text of p2p_swarm_label. */
 typedef struct {
     char s[P2P_NAME_MAX + 32];

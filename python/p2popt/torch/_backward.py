@@ -5,21 +5,21 @@ older than all other nodes of the graph. Autograd runs the youngest node that is
 """
 
 import contextlib
-import dataclasses
 import threading
-import types
 import weakref
-from collections.abc import MutableMapping
 from typing import Any, Callable, Iterator
 
 import torch
+from torch.autograd.forward_ad import unpack_dual
 
 from ..errors import NotSupported
+from ._buffers import is_continuous
 from ._exchange import Exchange
 from ._mistakes import logger
+from ._outputs import replace_tensors
 from ._site import Site
+from ._tracing import is_transformed
 
-_RECORDS = torch.distributions.Distribution, types.SimpleNamespace
 _STRAY = (
     "parameter {} has a gradient that the nodes cannot average: compute the loss from a call of the model itself, "
     "as in model(x), and not only from its forward, its submodules or its parameters"
@@ -54,21 +54,6 @@ class _Tie(torch.autograd.Function):
         return gradient, torch.full_like(context.anchor, context.averages), None, None
 
 
-def _replace_tensors(value: Any, function: Callable[[torch.Tensor], torch.Tensor]) -> Any:
-    if isinstance(value, torch.Tensor):
-        return function(value) if value.requires_grad else value
-    if isinstance(value, (list, tuple)):
-        items = [_replace_tensors(item, function) for item in value]
-        return type(value)(*items) if hasattr(value, "_fields") else type(value)(items)
-    if isinstance(value, MutableMapping):
-        for key in list(value):
-            value[key] = _replace_tensors(value[key], function)
-    elif dataclasses.is_dataclass(value) or isinstance(value, _RECORDS):
-        for name in list(vars(value)) if hasattr(value, "__dict__") else [f.name for f in dataclasses.fields(value)]:
-            object.__setattr__(value, name, _replace_tensors(getattr(value, name), function))
-    return value
-
-
 def _accumulator_of(parameter: torch.Tensor) -> Any:
     """Return the parameter's gradient accumulator, which runs once per pass even for a shared parameter, and lives
     only while it is referenced."""
@@ -96,10 +81,10 @@ class Backward:
         self._was_cut = False  # a pass has broken off since the last round
         self._is_closed = False
         self._place: tuple[Any, ...] = ()
-        self._install()
+        self.install()
 
     @torch.enable_grad()
-    def _install(self) -> None:
+    def install(self) -> None:
         """Renew the hooks and the anchor. Moving a parameter, even there and back, replaces its accumulator, and
         autograd orders graph nodes by a per-thread counter."""
         for index, accumulator in enumerate(map(_accumulator_of, self._parameters)):
@@ -109,7 +94,14 @@ class Backward:
         if self._place != (place := (self._parameters[0].device, threading.get_ident())):
             self._anchor = torch.zeros((), device=place[0]).requires_grad_().clone()
             self._anchor.register_hook(weakly(self.end))
+            self._ones = {averages: self._new_one(averages) for averages in (False, True)}
             self._place = place
+
+    def _new_one(self, averages: bool) -> torch.Tensor:
+        """Return a factor of 1 that has the effect of `_Tie`, but only just before the end of the pass."""
+        begin, one = weakly(self.begin), self._anchor + 1
+        one.register_hook(lambda gradient: begin(averages) or torch.full_like(gradient, averages))
+        return one
 
     def _abandon(self) -> None:
         """Drop the round and disconnect. The others continue as after a crash, and the next forward pass rejoins."""
@@ -154,11 +146,20 @@ class Backward:
         if self._is_tied:
             self._seen.clear()
         self._averages, self._is_tied, self._is_expected = None, False, True
-        self._install()
 
     def tie(self, outputs: Any, averages: bool) -> Any:
-        begin = weakly(self.begin)
-        return _replace_tensors(outputs, lambda output: _Tie.apply(output, self._anchor, begin, averages))
+        """Make the outputs depend on the anchor. In forward mode and under torch.func, this takes a product, which
+        all transformations know, and which makes the derivatives of the outputs depend on the anchor too."""
+        begin, multiplies = weakly(self.begin), is_transformed()
+
+        def tied(output: torch.Tensor) -> torch.Tensor:
+            if not is_continuous(output):
+                return output
+            if multiplies or unpack_dual(output).tangent is not None:
+                return output * self._ones[bool(averages)]
+            return _Tie.apply(output, self._anchor, begin, averages) if output.requires_grad else output
+
+        return replace_tensors(outputs, tied)
 
     def begin(self, averages: bool) -> None:
         self._averages, self._is_tied = self._averages or averages, True

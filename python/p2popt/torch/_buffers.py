@@ -1,52 +1,80 @@
 """The exchange of the buffers that the forward pass has changed, such as the statistics of batch normalisation."""
 
-from typing import Callable, Iterable
+from typing import Any, Collection
 
 import torch
+from torch.ao.quantization import FakeQuantizeBase, ObserverBase
+
+from ..errors import NotSupported
+from ._state import State
+from ._vector import assign
+
+UNEQUAL_SHAPES = (
+    "buffer {} has got different shapes at the nodes, so it has no mean: "
+    "register it with persistent=False, or set buffers='local'"
+)
 
 
-def _has_mean(buffer: torch.Tensor) -> bool:
-    """Return whether the buffer can be averaged: it is floating-point, or a single integer counter."""
-    return buffer.is_floating_point() or (buffer.numel() == 1 and buffer.dtype in (torch.int32, torch.int64))
+def is_continuous(buffer: torch.Tensor) -> bool:
+    return buffer.is_floating_point() or buffer.is_complex()
+
+
+def _has_layer(module: Any, buffer: torch.Tensor) -> bool:
+    """Return whether the buffer is floating-point or a single integer counter, and is expected to keep its shape.
+
+    Quantisers resize theirs in the first forward pass, so a node that returns would have other layers than the swarm.
+    """
+    has_mean = buffer.is_floating_point() or (buffer.numel() == 1 and buffer.dtype in (torch.int32, torch.int64))
+    return has_mean and buffer.numel() > 0 and not isinstance(module, (FakeQuantizeBase, ObserverBase))
 
 
 class Buffers:
-    """The nodes average the changes of real numbers and counters. Other buffers take the value of the lowest rank."""
+    """The nodes average floating-point buffers and counters. Other buffers take the value of the lowest rank.
 
-    def __init__(self, lookup: Callable[[], list[torch.Tensor]]) -> None:
-        self._lookup = lookup
+    The changes of the usual buffers are layers of the averager. All others send their values in the notes of a round.
+    """
+
+    def __init__(self, state: State) -> None:
+        self._state = state
         self.remember()
-        self.averaged = {i: b.shape for i, b in enumerate(self._common) if _has_mean(b) and b.numel() > 0}
+        owners = (module for module, _ in state.places)
+        self.averaged = {i: b.shape for i, (m, b) in enumerate(zip(owners, self._common)) if _has_layer(m, b)}
 
     def remember(self) -> None:
         """Record the current values as those that all nodes share."""
-        self._common = [buffer.clone() for buffer in self._lookup()]
-
-    def _pairs(self) -> dict[int, tuple[torch.Tensor, torch.Tensor]]:
-        """Return the local and the common value of each buffer. A buffer whose shape has changed stays local."""
-        return {i: pair for i, pair in enumerate(zip(self._lookup(), self._common)) if pair[0].shape == pair[1].shape}
+        self._common = [buffer.data.clone() for buffer in self._state.buffers()]
 
     def news(self) -> tuple[dict[int, torch.Tensor], dict[int, torch.Tensor]]:
-        """Return the changes to average and the values to copy, skipping unchanged and non-finite buffers."""
+        """Return the changes for the layers and the values for the note, skipping unchanged and non-finite buffers."""
         changes, values = {}, {}
-        for index, (buffer, common) in self._pairs().items():
+        for index, (buffer, common) in enumerate(zip(self._state.buffers(), self._common)):
             if torch.equal(buffer, common) or not buffer.isfinite().all():
                 continue
-            if index in self.averaged and common.isfinite().all():
-                changes[index] = buffer.double() - common.double()
+            if buffer.shape == common.shape == self.averaged.get(index) and common.isfinite().all():
+                changes[index] = buffer.data.double() - common.double()
             else:
                 values[index] = buffer
         return changes, values
 
-    def merge(self, changes: dict[int, torch.Tensor], values: Iterable[dict[int, torch.Tensor]]) -> None:
-        """Take the mean changes, and the values of each node in the order of rank."""
+    def _combine(self, index: int, values: list[torch.Tensor], nodes: int) -> torch.Tensor:
+        """A node that has sent nothing counts with the common value, unless that is a placeholder."""
+        common = self._common[index]
+        if not is_continuous(common):
+            return values[0]
+        if any(value.shape != values[0].shape for value in values):
+            raise NotSupported(UNEQUAL_SHAPES.format(self._state.buffer_names[index]))
+        if common.shape == values[0].shape and common.isfinite().all():
+            values = values + [common.cpu()] * (nodes - len(values))
+        return torch.stack(values).to(torch.promote_types(common.dtype, torch.float64)).mean(0)
+
+    def merge(self, changes: dict[int, torch.Tensor], notes: Collection[dict[int, torch.Tensor]], nodes: int) -> None:
+        """Take the mean changes, and the values from the notes, which are in the order of rank."""
         for index, change in changes.items():
             common = self._common[index]
             total = common.double() + change.to(common.device)
             common.copy_(total if common.is_floating_point() else total.round())
-        for of_node in reversed(list(values)):
-            for index, value in of_node.items():
-                self._common[index].copy_(value)
-        for buffer, common in self._pairs().values():
+        for index in sorted({index for note in notes for index in note}):
+            assign(self._common[index], self._combine(index, [note[index] for note in notes if index in note], nodes))
+        for buffer, common in zip(self._state.buffers(), self._common):
             if not torch.equal(buffer, common):
-                buffer.copy_(common)
+                assign(buffer, common)

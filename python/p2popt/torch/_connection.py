@@ -1,16 +1,21 @@
 """The consecutive runs of one optimizer."""
 
+import itertools
 import threading
 import weakref
 from typing import Any, Callable
 
 import torch
 
+from ..errors import InvalidArgument
 from ..swarm import Swarm
 from ._loop_end import LoopEnd
 from ._mistakes import check_no_outer_ddp, logger
+from ._names import group_names, have_same_names, in_own_order, sorted_parameters
 from ._replica import Options, Replica
 from ._selection import mask_of, parameters_of
+from ._several import members_of
+from ._tracing import is_traced, is_transformed, untransformed
 
 _INCOMPLETE = (
     "the trained parameters have changed, so the swarm starts again: it waits for all nodes, also if they have left"
@@ -25,12 +30,19 @@ def _before_forward(model: torch.nn.Module, method: Callable[[], Any]) -> Callab
     reference, modules = weakref.WeakMethod(method), weakref.WeakSet(model.modules())
 
     def call(module: torch.nn.Module, _inputs: Any) -> None:
-        if module in modules and (alive := reference()):
-            alive()
+        if module in modules and not is_traced() and (alive := reference()):
+            if is_transformed():
+                untransformed(alive)
+            else:
+                alive()
 
     hook = torch.compiler.disable(call) if hasattr(torch, "compiler") else call
     handle = torch.nn.modules.module.register_module_forward_pre_hook(hook)
     return weakref.finalize(method.__self__, handle.remove)
+
+
+def _positions(names: list[list[list[str]]]) -> list[tuple[int, str]]:
+    return [(i, name) for i, group in enumerate(itertools.chain(*names)) for name in group]
 
 
 class Connection:
@@ -51,6 +63,27 @@ class Connection:
         self._earlier: int | None = None  # rounds before the present run
         self._first_mask = mask_of(optimizer)
         self._remove_trigger = _before_forward(model, self.open)
+
+    def names(self) -> list[list[list[str]]]:
+        """Return the names in the parameter groups of each optimizer."""
+        names = {parameter: name for name, parameter in sorted_parameters(self._model).items()}
+        return [group_names(each, names) for each in members_of(self.optimizer)]
+
+    def load(self, state: dict[str, Any], saved: dict[str, Any]) -> None:
+        """Take the state of the optimizers and that of the run, whose parameters may have had another order."""
+        own = self.names()
+        names = saved.get("names", own)
+        if len(names) != len(own) or not all(map(have_same_names, names, own)):
+            raise InvalidArgument(
+                "the state was saved with other parameter names or groups: expected the same model and optimizers"
+            )
+        if names != own:
+            states = list(map(in_own_order, state.get("optimizers", [state]), names, own))
+            state = {"optimizers": states} if "optimizers" in state else states[0]
+            mask = dict(zip(_positions(names), saved["mask"]))
+            saved = {**saved, "mask": [mask[position] for position in _positions(own)]}
+        self.optimizer.load_state_dict(state)
+        self.saved = {key: value for key, value in saved.items() if key != "names"}
 
     def open(self) -> Replica:
         """Return the present run. Connect if there is none."""

@@ -1,7 +1,8 @@
-"""The dual vector in the gradients of Adam, AdamW and SGD, and their second moments; see p2popt/loop.h."""
+"""The dual vector in the gradients of SGD and of adaptive optimizers, and their second moments; see p2popt/loop.h."""
 
 import contextlib
 import dataclasses
+import functools
 from typing import Any, Iterator
 
 import numpy as np
@@ -11,11 +12,19 @@ from ..node import OptimiserArrays
 from ._several import members_of
 from ._vector import Vector, real
 
-_ADAM = torch.optim.Adam, torch.optim.AdamW
+_ADAM = torch.optim.Adam, torch.optim.AdamW, torch.optim.NAdam
+# The optimizers that divide by the root of a second moment, and its name in their state.
+_MOMENTS = {_ADAM: "exp_avg_sq", torch.optim.RMSprop: "square_avg", torch.optim.Adagrad: "sum"}
+
+
+def _moment_of(optimizer: torch.optim.Optimizer) -> str | None:
+    return next((name for kind, name in _MOMENTS.items() if isinstance(optimizer, kind)), None)
 
 
 def is_correctable(optimizer: torch.optim.Optimizer) -> bool:
-    return all(isinstance(each, (*_ADAM, torch.optim.SGD)) for each in members_of(optimizer))
+    """Centred RMSprop subtracts a local mean from its second moment, which could make a mixed one negative."""
+    are_known = all(isinstance(each, torch.optim.SGD) or _moment_of(each) for each in members_of(optimizer))
+    return are_known and not any(group.get("centered") for group in optimizer.param_groups)
 
 
 @dataclasses.dataclass
@@ -35,6 +44,10 @@ class _Layer:
     def is_adam(self) -> bool:
         return isinstance(self.optimizer, _ADAM)
 
+    @functools.cached_property
+    def moment_name(self) -> str | None:
+        return _moment_of(self.optimizer)
+
     @property
     def state(self) -> dict[str, Any]:
         return self.optimizer.state.get(self.parameter, {})
@@ -42,16 +55,18 @@ class _Layer:
     def rate_and_lag(self) -> tuple[float, float]:
         """Return the length of a step for a constant gradient of size 1, and the steps by which the momentum lags."""
         group = self.group
-        beta = float(group["betas"][0] if self.is_adam else group["momentum"])
+        beta = float(group["betas"][0] if self.is_adam else group.get("momentum", 0))
         terms = 1 / (1 - beta) if beta < 1 else 1  # the sum of the powers of beta
-        gain = 1 if self.is_adam or beta == 0 else terms * (1 - group["dampening"])
+        gain = 1 if self.is_adam or beta == 0 else terms * (1 - group.get("dampening", 0))
         return gain * float(group["lr"]), terms - 1
 
     def moment(self) -> tuple[torch.Tensor, float] | None:
-        """Return Adam's second moment and its bias correction, or None for SGD and before the first gradient."""
-        name = "max_exp_avg_sq" if self.group.get("amsgrad") else "exp_avg_sq"
-        if not self.is_adam or name not in self.state:
+        """Return the second moment and its bias correction, or None for SGD and before the first gradient."""
+        name = "max_exp_avg_sq" if self.group.get("amsgrad") else self.moment_name
+        if name not in self.state:
             return None
+        if not self.is_adam:
+            return real(self.state[name]), 1
         return real(self.state[name]), 1 - float(self.group["betas"][1]) ** float(self.state["step"])
 
     def corrected(self) -> torch.Tensor | None:
@@ -89,7 +104,7 @@ class Correction:
     """The arrays that the optimizers share with the node. They take no memory unless the method uses them."""
 
     def __init__(self, optimizer: torch.optim.Optimizer, vector: Vector) -> None:
-        has_squares = any(isinstance(each, _ADAM) for each in members_of(optimizer))
+        has_squares = any(map(_moment_of, members_of(optimizer)))
         dual, squares = (np.zeros(vector.x.size, vector.x.dtype) for _ in range(2))
         self.shared = OptimiserArrays(dual, np.zeros(len(vector.parameters)), squares if has_squares else None)
         places = {
@@ -121,11 +136,11 @@ class Correction:
             self.rates[index] += rate if self.rates[index] > 0 else rate * (1 + lag)
 
     def store(self) -> None:
-        """Pass the rates and second moments to the node before a round. Adam's are at least eps^2, and SGD uses 1."""
+        """Pass the rates and second moments to the node before a round. These are at least eps^2, and SGD uses 1."""
         self.shared.rates[:], self.rates = self.rates, [0.0] * len(self._layers)
         self._are_mixed = self.shared.uses_second_moments
         for layer in self._layers if self._are_mixed else ():
-            least = layer.group["eps"] ** 2 if layer.is_adam else 1
+            least = layer.group["eps"] ** 2 if layer.moment_name else 1
             if moment := layer.moment():
                 layer.squares.copy_(moment[0]).div_(moment[1]).clamp_(min=least)
             else:
@@ -137,7 +152,7 @@ class Correction:
             layer.on_device = None
             if not self._are_mixed or not layer.moment():
                 continue
-            if steps > layer.state["step"]:  # else Adam would soon forget them
+            if layer.is_adam and steps > layer.state["step"]:  # else Adam would soon forget them
                 layer.state["step"] += steps - layer.state["step"]
             moment, bias = layer.moment()
             moment.copy_(layer.squares.mul_(bias))

@@ -19,6 +19,7 @@ from ._buffers import Buffers
 from ._encoding import decode, encode
 from ._loop_end import LoopEnd
 from ._mistakes import OTHER_WEIGHTS, logger
+from ._names import requiring
 from ._state import State
 from ._vector import checksum, real
 from ._watch import Watch
@@ -58,7 +59,7 @@ class Exchange:
         self.is_stopped = False  # the last round was the request of a node to stop, and had no result
         self._state, self._rank, self._nodes = state, swarm.rank, len(swarm)
         self._parameters = list(state.trained.values())
-        self._buffers, self._watch = Buffers(state.buffers), Watch(state, self._rank)
+        self._buffers, self._watch = Buffers(state), Watch(state, self._rank)
         self._norms = BatchNorms(state.module_with_buffers(), self._rank)
         self._checksum = 0  # of the gradients of this round, if the watch is due
         self._starts = True
@@ -72,6 +73,7 @@ class Exchange:
         is_double = any(real(parameter).dtype == torch.float64 for parameter in self._parameters)
         self._dtype, dtype = (torch.float64, "float64") if is_double else (torch.float32, "float32")
         digest = state.digest() + state.frozen_digest()
+        swarm = requiring(swarm, [*state.names.values(), *state.buffer_names])
         self._averager = Averager(swarm, layers, dtype, exact=exact, steps=state.steps, digest=digest, **links)
 
     # ---- the state
@@ -136,11 +138,11 @@ class Exchange:
             return None
         self.is_stopped = bool(_parts(outcome, "stop"))
         if self.is_stopped:
-            self._buffers.merge({}, [])
+            self._buffers.merge({}, [], 1)
             return None
         self._state.steps += 1
         self._loop_end.note_round(self._state.steps, len(outcome.notes) == 1 < self._nodes)
-        self._buffers.merge(self._mean_changes(), _parts(outcome, "buffers").values())
+        self._buffers.merge(self._mean_changes(), _parts(outcome, "buffers").values(), len(outcome.notes))
         self._norms.after_mean()
         if "watch" in note and self._watch.needs_repair(_parts(outcome, "watch")):
             self._averager.invalidate_state()

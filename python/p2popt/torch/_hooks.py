@@ -8,6 +8,9 @@ from typing import Any, Callable
 
 import torch
 
+from ._backward import weakly
+from ._tracing import is_traced
+
 
 class _Hook:
     """A hook that is copied and pickled as `inert` (a __reduce__ value), for models whose custom copying keeps it."""
@@ -22,6 +25,11 @@ class _Hook:
 
     def __reduce__(self) -> tuple[Any, ...]:
         return self._inert
+
+
+class _ForwardHook(_Hook):
+    def __call__(self, *arguments: Any) -> Any:
+        return None if is_traced() else self._function(*arguments)
 
 
 _NO_HOOK = getattr, (contextlib.nullcontext(), "__exit__")  # takes any arguments, and returns None
@@ -50,20 +58,49 @@ def _plain_state(reference: "weakref.ref[torch.nn.Module]") -> Any:
     return plain
 
 
-def _hide_hooks(module: torch.nn.Module, undo: contextlib.ExitStack) -> None:
-    """Hide the hooks from pickle and copy with a per-instance __getstate__, as a safe torch.load rejects
-    functions."""
-    if hasattr(type(module), "__deepcopy__"):  # its copies would get the __getstate__ of this instance
-        return
+class _ForwardHooks:
+    """TorchScript compiles the hooks of a module. They are therefore removed before it does, until the next call."""
+
+    def __init__(self, module: torch.nn.Module, before: Callable, after: Callable) -> None:
+        self._module = weakref.ref(module)
+        self._before, self._after = _ForwardHook(before, _NO_HOOK), _ForwardHook(after, _NO_HOOK)
+        self.removal = contextlib.ExitStack()  # it does not keep this object alive
+
+    def add(self, module: torch.nn.Module) -> None:
+        self.removal.close()
+        self.removal.enter_context(module.register_forward_pre_hook(self._before))
+        self.removal.enter_context(module.register_forward_hook(self._after))
+
+    def _resume(self, called: torch.nn.Module, inputs: Any) -> None:
+        if called is self._module():
+            self.add(called)
+            self._before(called, inputs)  # torch has already listed the hooks of this call
+
+    def suspend(self) -> torch.nn.Module:
+        self.removal.close()
+        module = self._module()
+        handle = torch.nn.modules.module.register_module_forward_pre_hook(
+            _ForwardHook(weakly(self._resume), _NO_HOOK)
+        )
+        self.removal.enter_context(handle)
+        weakref.finalize(self, handle.remove)
+        return getattr(type(module), "__prepare_scriptable__", lambda same: same)(module)
+
+
+def _add_method(module: torch.nn.Module, name: str, method: _Hook, undo: contextlib.ExitStack) -> None:
     reference = weakref.ref(module)
-    vars(module)["__getstate__"] = _Hook(lambda: _plain_state(reference), _NO_FUNCTION)
-    undo.callback(lambda: (alive := reference()) is not None and vars(alive).pop("__getstate__"))
+    vars(module)[name] = method
+    undo.callback(lambda: (alive := reference()) is not None and vars(alive).pop(name))
 
 
 def add_forward_hooks(module: torch.nn.Module, before: Callable, after: Callable, undo: contextlib.ExitStack) -> None:
-    undo.enter_context(module.register_forward_pre_hook(_Hook(before, _NO_HOOK)))
-    undo.enter_context(module.register_forward_hook(_Hook(after, _NO_HOOK)))
-    _hide_hooks(module, undo)
+    """Pickle and copy do not see the hooks, because a safe torch.load rejects functions."""
+    hooks, reference = _ForwardHooks(module, before, after), weakref.ref(module)
+    hooks.add(module)
+    undo.enter_context(hooks.removal)
+    if not hasattr(type(module), "__deepcopy__"):  # its copies would get the methods of this instance
+        _add_method(module, "__getstate__", _Hook(lambda: _plain_state(reference), _NO_FUNCTION), undo)
+        _add_method(module, "__prepare_scriptable__", _Hook(hooks.suspend, _NO_FUNCTION), undo)
 
 
 def add_switches(module: torch.nn.Module, no_sync: Callable) -> None:

@@ -1,7 +1,9 @@
 """A model that is connected to a swarm."""
 
+import contextlib
 import ctypes
 import dataclasses
+import json
 import math
 import struct
 import time
@@ -17,14 +19,23 @@ from ..swarm import Swarm, canonical_spec
 from ..verdict import warn_unless_converged
 from ._correction import Correction, is_correctable
 from ._mistakes import OTHER_WEIGHTS, SAME_BATCHES, logger
+from ._names import persistent, requiring, sorted_buffers, sorted_parameters
+from ._restoring import Edits, preserved
 from ._selection import Selection
 from ._several import members_of
-from ._untrained import Constants, Statistics, classify_buffers
+from ._statistics import Statistics
+from ._untrained import Constants
 from ._vector import Vector, checksum, real
 
 ENDLESS = 4_000_000_000  # the maximum of the setting `rounds`
-_HEAD = struct.Struct("<Q")  # begins the kept data: the rounds of earlier runs
+# The data that travel with the model: the rounds of earlier runs and the length of the next part, then
+# `Statistics.agreed` in JSON unless it is empty, then the constants.
+_HEAD = struct.Struct("<II")
 _USUAL_STEPS = 4  # in a round of acold, as P2PI_USUAL_LOCAL_STEPS
+_UNCORRECTED = (
+    "the default method cannot correct {} for differences between the nodes' data, so its result would be biased: use "
+    "SGD, Adam, AdamW, NAdam, Adagrad or uncentred RMSprop, or DataParallel. For IID data, set method='cold'"
+)
 _BIASED = (
     "the nodes average the updates of %s, not its gradients. If their data differ, the result is biased and can be "
     "much worse than with DDP: Adam and AdamW have no such bias with the gossip of p2popt-neural-networks(7)"
@@ -45,6 +56,13 @@ def _is_linear(optimizer: torch.optim.Optimizer) -> bool:
     return isinstance(optimizer, (torch.optim.SGD, torch.optim.ASGD))
 
 
+def _refuse_bias(optimizer: torch.optim.Optimizer, swarm: Swarm) -> None:
+    """The default method cannot correct this optimizer, and must not silently become a biased one."""
+    members = members_of(optimizer)
+    if len(swarm) > 1 and not lib.p2p_swarm_is_given(swarm.handle, b"method") and not all(map(_is_linear, members)):
+        raise NotSupported(_UNCORRECTED.format(next(type(m).__name__ for m in members if not is_correctable(m))))
+
+
 def _return_free_memory() -> None:
     """Trim the heap, where glibc keeps freed tensors and messages in blocks that the node's long vectors cannot
     use."""
@@ -59,6 +77,8 @@ def _size_of_step(optimizer: torch.optim.Optimizer) -> float:
 
 
 def adapt(swarm: Swarm) -> Swarm:
+    if len(swarm) == 2:
+        swarm = swarm.with_defaults(topology="complete")
     if len(swarm) == 2 and canonical_spec(swarm, "topology") in ("ring", "path"):
         swarm = swarm.replace(topology="complete")  # the same graph, but neither node depends on the other
     rounds = ENDLESS if swarm["rounds"] == "auto" else swarm["rounds"]
@@ -82,18 +102,24 @@ class Replica:
         earlier: int | None,
     ) -> None:
         self._selection = Selection(optimizer, saved.get("mask"))
-        trained, untrained = self._selection.split(model)
-        statistics, tables = classify_buffers(model) if options.buffers == "mean" else ([], [])
+        # The state that release 0.11.0 saved has the tensors in the order of their registration.
+        self._is_sorted = saved.get("is_sorted", "round" not in saved)
+        parameters = sorted_parameters(model) if self._is_sorted else dict(model.named_parameters())
+        buffers = sorted_buffers(model).items() if self._is_sorted else model.named_buffers()
+        shared = persistent(model, buffers) if options.buffers == "mean" else []
+        trained, untrained = self._selection.split(parameters)
+        swarm = requiring(swarm, [*trained, *parameters, *shared])
         self.steps = 0  # local steps in this round
         self._work = 0.0  # the sum of their sizes, for rounds of fixed duration
         self._optimizer, self._paced = optimizer, float(swarm["round-duration"]) > 0
         self.running = True
         self._vector = vector = Vector(trained)
         vector.store()
-        limit = min(2**16 + 4 * vector.x.nbytes, 2**30) - _HEAD.size
-        self._constants = Constants(untrained, model, tables, limit)
-        self._next_refresh = 0.0
-        self._statistics = Statistics(model, statistics, swarm.rank)
+        self._is_robust = lib.p2p_swarm_tolerated(swarm.handle) > 0
+        self._statistics = Statistics(model, shared, swarm.rank, self._is_robust)
+        self._constants = Constants(untrained, self._statistics.constants)
+        self._next_refresh, self._earlier = 0.0, earlier or 0
+        self._edits = Edits(vector.parameters)
         self._model = model
         self._loss: Callable[[], Any] | None = None  # a forward pass in the constructor would connect again
         self._has_joined = False  # and has not completed a round since
@@ -102,10 +128,11 @@ class Replica:
             vector.whole.copy_(saved["start"])
             vector.load()
         own = zlib.crc32(vector.x)
-        kept = _HEAD.pack(earlier or 0) + self._constants.pack()
         correction = Correction(optimizer, vector) if is_correctable(optimizer) else None
+        if not correction and not self._is_robust and not self._paced:
+            _refuse_bias(optimizer, swarm)
         memory = dict(layers=vector.shapes, formats=vector.formats, _optimiser=correction and correction.shared)
-        self.node = Node(adapt(swarm), vector.x, **memory, app_state=kept, state=state)
+        self.node = Node(adapt(swarm), vector.x, **memory, app_state=self._pack(), state=state)
         try:
             self._rounds = int(self.node.swarm["rounds"])
             self._correction = correction if self.node._uses_optimiser else None
@@ -115,15 +142,16 @@ class Replica:
             if earlier is None and len(swarm) > 1:
                 self._warn_of_bias()
             self._advance()
-            (self._earlier,) = _HEAD.unpack_from(self.node.app_state)
+            constants = self._unpack_head(self.node.app_state)
             if earlier is None and "start" not in saved:  # otherwise the application's values apply
-                self._constants.unpack(self.node.app_state[_HEAD.size :])
+                self._constants.unpack(constants)
                 vector.load()  # a constant may be a view of a trained parameter
             if self.round == 0 and earlier is None and zlib.crc32(vector.x) != own:
                 logger.warning(OTHER_WEIGHTS, swarm.rank, "the swarm")
+            self._statistics.start()
             self._start(saved)
             self._loss = options.loss
-            self._first = zlib.crc32(vector.x), self._statistics.common
+            self._first = zlib.crc32(vector.x), self._statistics.snapshot()
             _return_free_memory()  # the message with the first model
         except BaseException:
             self.node.close()
@@ -132,6 +160,24 @@ class Replica:
     @property
     def round(self) -> int:
         return self._earlier + self.node.round
+
+    def _pack(self) -> bytes:
+        agreed = json.dumps(self._statistics.agreed).encode() if self._statistics.agreed else b""
+        head = _HEAD.pack(self._earlier, len(agreed)) + agreed
+        return head + self._constants.pack(min(2**16 + 4 * self._vector.x.nbytes, 2**30) - len(head))
+
+    def _unpack_head(self, data: bytes) -> bytes:
+        """Return the rest of a result of `_pack`."""
+        self._earlier, length = _HEAD.unpack_from(data)
+        if length > 0 and not self._is_robust:
+            self._statistics.follow(json.loads(data[_HEAD.size : _HEAD.size + length]))
+            self._constants.refresh()
+        return data[_HEAD.size + length :]
+
+    def _average_buffers(self, contributes: bool) -> None:
+        if self._statistics.average(self.node, contributes):
+            self._constants.refresh()
+            self.node.app_state = self._pack()
 
     def _warn_of_bias(self) -> None:
         biased = [type(each).__name__ for each in members_of(self._optimizer) if not _is_linear(each)]
@@ -151,15 +197,14 @@ class Replica:
                 self._report_step(saved["work"])
             return
         self._has_joined = joins = self.node.round > 0
-        robust = lib.p2p_swarm_tolerated(self.node.swarm.handle) > 0
         # A robust swarm trusts no single node with its model. A round without an update gets the trimmed mean.
-        if joins and robust:
+        if joins and self._is_robust:
             self._advance()
         if self.running:
             # One node gives the first values, because a mean would shrink buffers with random constants.
             # A robust mean would drop a single contribution, so all nodes contribute to it.
-            gives = self.node.swarm.rank == 0 or robust
-            self._statistics.average(self.node, contributes=gives and not joins)
+            gives = self.node.swarm.rank == 0 or self._is_robust
+            self._average_buffers(contributes=gives and not joins)
 
     def _advance(self) -> None:
         self._vector.store()
@@ -203,6 +248,7 @@ class Replica:
         if not self.running:
             end = "rounds" if self.round >= self._rounds else self.node.end or "left"
             raise RunEnded(f"the run ended after round {self.round}: {end}")
+        self._edits.before_step()
         if not self._correction:
             return self._optimizer.step() if closure is None else self._optimizer.step(closure)
         with torch.enable_grad():
@@ -217,7 +263,9 @@ class Replica:
         if self.steps == self._every and self.round == 0:
             self._compare_gradients()
         due = self._report_step(_size_of_step(self._optimizer)) if self._paced else self.steps >= self._every
-        return due and self.exchange()
+        has_changed = due and self.exchange()
+        self._edits.after_step()
+        return has_changed
 
     def _report_step(self, size: float) -> bool:
         self._work += size
@@ -226,7 +274,7 @@ class Replica:
     def _compare_gradients(self) -> None:
         """Warn if several nodes have identical gradients, which shows as zero variance of their checksums."""
         swarm = self.node.swarm
-        if lib.p2p_swarm_tolerated(swarm.handle) > 0:
+        if self._is_robust:
             return
         gradients = [p.grad for p in self._vector.parameters if p.grad is not None and not p.grad.is_sparse]
         own = float(sum(map(checksum, gradients)) % 2**32)
@@ -243,7 +291,7 @@ class Replica:
             self._correction.load(self.round * self._every if self._has_joined else 0)
         self._has_joined = False
         if self.running:
-            self._statistics.average(self.node, contributes=has_trained)
+            self._average_buffers(contributes=has_trained)
 
     def exchange(self) -> bool:
         """Send the change of the model since the last round, and get the next model.
@@ -266,7 +314,7 @@ class Replica:
         """Keep constants such as a codebook current for joining nodes, using at most 1 % of the time."""
         begun = time.monotonic()
         if self._constants.refresh():
-            self.node.app_state = _HEAD.pack(self._earlier) + self._constants.pack()
+            self.node.app_state = self._pack()
         self._next_refresh = begun + 100 * (time.monotonic() - begun)
 
     def finish(self) -> None:
@@ -279,6 +327,18 @@ class Replica:
             self.node._finish()
         while self.running:
             self._complete_round(has_trained=False)
+
+    def setting_aside_restored(self) -> contextlib.ExitStack:
+        """Weights that the script has restored are no update. The node ends its run without them, and without the
+        local steps that they have overwritten, and the model gets them back afterwards."""
+        stack = contextlib.ExitStack()
+        if self.running and self._edits.has_restored():
+            stack.enter_context(preserved([*self._vector.parameters, *self._model.buffers()]))
+            self._vector.load()
+            self.steps = 0
+            if self._correction:
+                self._correction.rates = [0.0] * len(self._correction.rates)
+        return stack
 
     def announce_verdict(self) -> None:
         """Warn of a bad outcome, as the application may never read it. At the round limit, the node already has."""
@@ -326,6 +386,7 @@ class Replica:
         state = {"round": self.round, "mask": self._selection.mask, "steps": self.steps, "local": local}
         state.update(rank=self.node.swarm.rank, work=self._work, statistics=self._statistics.state())
         state.update(rates=list(self._correction.rates) if self._correction else [], has_joined=self._has_joined)
+        state.update(is_sorted=self._is_sorted)
         if self.node.round == 0:  # the method has no state yet
             start = self.node._point()
             return {**state, "start": torch.tensor(start)} if local and start is not None else {}

@@ -28,9 +28,9 @@ class Selection:
             if not parameter.requires_grad:
                 parameter.grad = None  # even with a gradient of zeros, the momentum of each node would move it
 
-    def split(self, model: torch.nn.Module) -> tuple[dict[str, torch.Tensor], list[torch.Tensor]]:
-        """Return the trained parameters by name, and the other ones, in the order of the model."""
-        names = {p: name for name, p in model.named_parameters()}
+    def split(self, parameters: dict[str, torch.Tensor]) -> tuple[dict[str, torch.Tensor], list[torch.Tensor]]:
+        """Return the trained parameters by name, and the other ones, in the order of the model's `parameters`."""
+        names = {p: name for name, p in parameters.items()}
         names.update({p: f"optimizer.{i}" for i, p in enumerate(self._parameters) if p not in names})
         chosen = set(self._trained)
         trained = {name: p for p, name in names.items() if p in chosen and p.numel() > 0}

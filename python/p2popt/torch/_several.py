@@ -15,7 +15,8 @@ class Several:
         self.optimizers = list(optimizers)
 
     def __getattr__(self, name: str) -> Any:
-        members = [getattr(optimizer, name) for optimizer in self.optimizers if hasattr(optimizer, name)]
+        optimizers = () if name.startswith("__") else self.optimizers  # pickle and copy probe an empty object
+        members = [getattr(optimizer, name) for optimizer in optimizers if hasattr(optimizer, name)]
         if not members or not all(map(callable, members)):
             raise AttributeError(f"the optimizers have no method {name!r}")
         return lambda *arguments, **keywords: [member(*arguments, **keywords) for member in members]

@@ -17,7 +17,16 @@ def real(tensor: torch.Tensor) -> torch.Tensor:
 
 
 def bytes_of(tensor: torch.Tensor) -> np.ndarray:
-    return tensor.data.cpu().contiguous().reshape(-1).view(torch.uint8).numpy()
+    """Borrow the memory by DLPack, because torch forbids resizing a tensor after a call of its method numpy."""
+    return np.from_dlpack(tensor.data.cpu().contiguous().reshape(-1).view(torch.uint8))
+
+
+def assign(target: torch.Tensor, value: torch.Tensor) -> None:
+    """Copy the values and the shape, unnoticed by autograd."""
+    if target.shape == value.shape:
+        target.data.copy_(value)
+    else:
+        target.data = value.to(target.device, target.dtype, copy=True)
 
 
 def checksum(gradient: torch.Tensor) -> int:

@@ -18,18 +18,31 @@ _LONE = (
 
 
 class LoneSteps:
-    """Finds a script that changes the weights within a long series of forward passes without a round."""
+    """Finds a script that changes the weights within a series of forward passes without a round."""
 
     def __init__(self, state: State) -> None:
         self._state, self._steps, self._passes = state, 0, 0
+        self._sample: torch.Tensor | None = None  # from this series
+        self._is_first = True  # there has been no round since the first forward pass
+
+    def _compare(self) -> None:
+        if self._sample is not None and (self._sample - self._state.sample()).norm() > 0:
+            raise NotSupported(_LONE)
 
     def check(self) -> None:
-        self._passes = self._passes + 1 if self._state.steps == self._steps else 1
-        self._steps = self._state.steps
-        if self._passes == _EVERY:
+        if self._state.steps != self._steps:
+            self._is_first = self._is_first and self._passes == 0
+            self._steps, self._passes, self._sample = self._state.steps, 0, None
+        self._passes += 1
+        if self._passes % _EVERY == 0:
+            self._compare()
+        if self._passes == (1 if self._is_first else _EVERY):
             self._sample = self._state.sample()
-        if self._passes == 2 * _EVERY and (self._sample - self._state.sample()).norm() > 0:
-            raise NotSupported(_LONE)
+
+    def check_at_end(self) -> None:
+        """After a round, a script may change the weights, for example to restore the best ones."""
+        if self._is_first and self._state.steps == self._steps:
+            self._compare()
 
 
 def _reference_of(notes: dict[int, list[Any]], weights: dict[int, Hashable]) -> int:

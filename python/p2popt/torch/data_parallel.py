@@ -18,6 +18,7 @@ from ._loop_end import LoopEnd
 from ._mistakes import check_buffers, check_model, check_no_outer_ddp, check_type, logger
 from ._site import Site, leads
 from ._state import State
+from ._tracing import is_transformed, untransformed
 from ._watch import LoneSteps
 
 T = TypeVar("T")
@@ -74,7 +75,7 @@ class DataParallel:
         Refused: this node's weights have drifted from the others'.
 
     Args:
-        model: a module on one device, with the same shapes at all nodes. The parameters that currently require
+        model: a module on one device, with the same names and shapes at all nodes. The parameters that currently require
             gradients are averaged, and any earlier handle for the model is closed. To use several devices at one
             site, pass a DDP model, whose processes then form one node.
         swarm: the configuration, with this node's rank or key. Under DDP, only process 0 needs it.
@@ -190,15 +191,28 @@ class DataParallel:
         if not torch.is_grad_enabled():
             return
         self._backward.before_forward()
+        self._check_parameters(model)
+        if is_transformed():
+            untransformed(self._synchronise)
+        else:
+            self._backward.install()
+            self._synchronise()
+
+    def _synchronise(self) -> None:
+        self._link()
+        self._settle()
+        self._lone_steps.check()
+
+    def _check_parameters(self, model: torch.nn.Module) -> None:
+        """torch.func.functional_call substitutes tensors that are no parameters."""
         for name, parameter in model.named_parameters():
-            if parameter.requires_grad and parameter not in self._trained and parameter.numel() > 0:
+            if parameter.requires_grad and parameter not in self._trained:
+                if parameter.numel() == 0 or not isinstance(parameter, torch.nn.Parameter):
+                    continue
                 raise NotSupported(
                     f"parameter {name} was frozen or absent when DataParallel was created, so its replicas would drift "
                     "apart: call leave(), and create a new DataParallel"
                 )
-        self._link()
-        self._settle()
-        self._lone_steps.check()
 
     def _after_forward(self, _model: torch.nn.Module, _inputs: Any, outputs: Any) -> Any:
         return self._backward.tie(outputs, self.require_backward_grad_sync) if torch.is_grad_enabled() else None
@@ -291,11 +305,13 @@ class DataParallel:
         """Leave the swarm for good after the last step, and remove the hooks.
 
         The nodes that leave after the same round end with identical weights. A warning names all other nodes.
+        Raises NotSupported if the script has trained the model without any round.
         """
         try:
             if self._is_closed or (link := self._backward.link) is None:
                 return
             self._backward.check_complete()
+            self._lone_steps.check_at_end()
             if not link.is_open:
                 logger.warning("this node leaves after an interrupted round, so its model may differ from the others")
                 return

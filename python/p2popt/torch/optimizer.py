@@ -1,5 +1,6 @@
 """The optimizer for local steps and gossip."""
 
+import operator
 import sys
 from typing import Any, Callable, Literal, Sequence
 
@@ -41,10 +42,10 @@ def _schedule(swarm: Swarm, every: int | str | None) -> tuple[Swarm, int | None]
 class Optimizer(torch.optim.Optimizer):
     """Wraps PyTorch optimisers for gossip or local steps; p2popt-neural-networks(7) explains when to use which.
 
-    By default, Adam, AdamW and SGD gossip with COLD (see p2popt-cold(7)), which suits non-IID data: each step adds a
-    dual correction to the gradients, and the run ends with a common model and a `verdict`. With other optimisers or a
-    named method, the nodes combine their updates instead, which is biased for adaptive optimisers such as Adam and
-    logs a warning.
+    By default, the nodes gossip with COLD (see p2popt-cold(7)), which suits non-IID data: each step adds a dual
+    correction to the gradients, and the run ends with a common model and a `verdict`. This requires SGD, Adam, AdamW,
+    NAdam, Adagrad or uncentred RMSprop. With a named method, the nodes combine the updates of any optimiser
+    instead, which is biased for adaptive optimisers such as Adam and logs a warning.
 
     The node connects at the first forward pass, so call `load_state_dict` before that. All nodes then adopt the same
     model, and a node that joins later receives the current one. Parameters are overwritten in place. `param_groups`,
@@ -53,13 +54,13 @@ class Optimizer(torch.optim.Optimizer):
     Args:
         optimizer: any PyTorch optimiser, or a list of optimisers that step together. Those of their parameters that
             require gradients are exchanged.
-        model: the module that owns these parameters, with the same shapes at all nodes.
+        model: the module that owns these parameters, with the same names and shapes at all nodes.
         swarm: the configuration, with this node's rank or key. By default, the number of rounds is unlimited.
         every: local steps per round (at least 1), or a round duration such as "30s", in which each node takes as many
             steps as it can and the default method is local-sgd. Default: the setting `round_duration` if it is set,
             otherwise 4 steps for COLD and 1 for other methods.
-        buffers: "mean" averages statistics such as those of batch normalisation after each round, and copies other
-            buffers at start-up. "local" does not share buffers.
+        buffers: "mean" averages the floating-point buffers that change, such as batch normalisation statistics,
+            after each round, and copies other buffers at start-up. "local" does not share buffers.
         loss: a function without arguments that returns the model's loss on the local data, for the default method's
             verdict. It is called at the end with the initial and the final weights, in eval mode and without
             gradients.
@@ -101,8 +102,9 @@ class Optimizer(torch.optim.Optimizer):
             raise AttributeError(f"p2popt.torch.Optimizer has no attribute {name!r}")
         return getattr(self.optimizer, name)
 
-    def __getstate__(self) -> Any:
-        raise TypeError("p2popt.torch.Optimizer cannot be pickled or copied: save its state_dict()")
+    def __reduce_ex__(self, _protocol: Any) -> tuple[Any, ...]:
+        """A pickle or a copy is the wrapped optimiser, without the node. The state of some schedulers contains one."""
+        return operator.getitem, ([self.optimizer], 0)
 
     def connect(self) -> None:
         """Connect now instead of at the first forward pass, and adopt the swarm's model. Later calls do nothing.
@@ -111,7 +113,7 @@ class Optimizer(torch.optim.Optimizer):
             Timeout: a neighbour did not connect within connect-timeout. Without keys, mismatched settings also cause
                 this.
             Refused: a neighbour has different settings or a different model, or rejects this node's key.
-            InvalidArgument, NotSupported: the settings are invalid.
+            InvalidArgument, NotSupported: the settings are invalid, or the default method cannot correct the optimiser.
             OSError: the endpoint is in use.
         """
         self._connection.open()
@@ -145,14 +147,14 @@ class Optimizer(torch.optim.Optimizer):
         """
         connection = self._connection
         own = connection.replica.state() if connection.replica else connection.saved
-        return {**connection.optimizer.state_dict(), "p2popt": own}
+        return {**connection.optimizer.state_dict(), "p2popt": own and {**own, "names": connection.names()}}
 
     def load_state_dict(self, state_dict: dict[str, Any]) -> None:
         """Load a state saved by `state_dict` or by an unwrapped optimiser.
 
         Raises:
             NotSupported: the state includes a "p2popt" part, but the node is already connected.
-            InvalidArgument: the state was saved by another node.
+            InvalidArgument: the state was saved by another node, or for parameters with other names.
         """
         state = dict(state_dict)
         saved = state.pop("p2popt", {})
@@ -163,8 +165,7 @@ class Optimizer(torch.optim.Optimizer):
                 OTHER_FILE % (self._connection.rank, saved["rank"])
                 + ": save one file at each node, or delete the key 'p2popt' from the state at all nodes"
             )
-        self.optimizer.load_state_dict(state)
-        self._connection.saved = saved
+        self._connection.load(state, saved)
 
     @property
     def round(self) -> int:
@@ -196,18 +197,20 @@ class Optimizer(torch.optim.Optimizer):
 
         With the default method, this waits until all nodes have finished and then loads their common model. The
         centre of a star waits for them with any method. While an exception other than StopIteration is being handled,
-        as in `finally`, the node leaves at once.
+        as in `finally`, the node leaves at once. Weights that the script has loaded after its last step stay in the
+        model, and are not sent.
 
         The outcome "not converged" issues a ToleranceWarning, and "partial" logs a warning. Raises the errors of
         `step` and of the function `loss`.
         """
         if replica := self._connection.replica:
-            try:
-                if isinstance(sys.exception(), StopIteration | None):
-                    replica.finish()
-                    replica.announce_verdict()
-            finally:
-                replica.disconnect()
+            with replica.setting_aside_restored():
+                try:
+                    if isinstance(sys.exception(), StopIteration | None):
+                        replica.finish()
+                        replica.announce_verdict()
+                finally:
+                    replica.disconnect()
 
 
 # The base class would store hooks in attributes that only its constructor makes.

@@ -58,6 +58,7 @@ struct p2p_swarm {
     size_t count, capacity;
     struct p2pi_seat *records; /* by seat (seats.h); NULL: the founders are the only members */
     char *peer_records_file;   /* where signed peer records are saved; NULL: none */
+    uint64_t tensor_names;     /* see p2p_swarm_set_tensor_names */
     bool is_launched;          /* a launcher has started the nodes, so they connect without a proxy */
     p2pi_layout *layout;       /* once built, the configuration is fixed */
 };

@@ -250,6 +250,19 @@ add_layers(p2pi_hello *hello, const p2p_problem *problem)
                           p2p_problem_flags(problem) & P2P_PROBLEM_PSEUDO_GRADIENT ? " updated in place" : "", hash);
 }
 
+/*
+ * Layers of equal shapes may still have different roles. The run's id does not include their names, which a checkpoint
+ * of release 0.11.0 lacks.
+ */
+static p2p_status
+add_tensor_names(p2pi_hello *hello, const p2p_swarm *swarm)
+{
+    if (swarm->tensor_names == 0)
+        return P2P_OK;
+    return p2pi_hello_add(hello, "parameter and buffer names", "hash %016llx",
+                          (unsigned long long)swarm->tensor_names);
+}
+
 /* The applications' optimisers must agree on whether they keep second moments, because these need extra messages. */
 static p2p_status
 add_optimiser(p2pi_hello *hello, const p2pi_configuration *v, const p2p_problem *problem)
@@ -322,6 +335,7 @@ p2pi_fingerprint_take(p2pi_settings *out, const p2pi_node_state *node, p2p_probl
     P2P_TRY(add_layers(&out->hello, problem));
     P2P_TRY(add_optimiser(&out->hello, node->values, problem));
     out->run_id = p2pi_hello_run_id(&out->hello);
+    P2P_TRY(add_tensor_names(&out->hello, node->swarm));
     P2P_TRY(add_prox(&out->hello, problem, has_started));
     P2P_TRY(add_window(&out->hello, problem));
     P2P_TRY(add_changeable(&out->hello, node, data));

@@ -1,0 +1,44 @@
+"""Keeps the weights that a script has loaded after its last step, such as those of its best epoch."""
+
+import contextlib
+from typing import Iterator
+
+import torch
+
+_TENSORS, _ENTRIES = 3, 64  # in a sample
+
+
+def _differ(sample: list[torch.Tensor], other: list[torch.Tensor]) -> bool:
+    return any(not torch.allclose(a, b.to(a), rtol=0, atol=0, equal_nan=True) for a, b in zip(sample, other))
+
+
+class Edits:
+    """Samples the weights around each step. The comparisons wait until the end, because they would stall a GPU."""
+
+    def __init__(self, parameters: list[torch.Tensor]) -> None:
+        self._parameters = sorted(parameters, key=torch.numel)[:_TENSORS]
+        self._after: list[torch.Tensor] = []  # the last step
+        self._gap = self._after, self._after  # both ends of the time between the last two steps
+
+    def _sample(self) -> list[torch.Tensor]:
+        return [parameter.data.flatten()[:_ENTRIES].clone() for parameter in self._parameters]
+
+    def before_step(self) -> None:
+        self._gap = self._after, self._sample()
+
+    def after_step(self) -> None:
+        self._after = self._sample()
+
+    def has_restored(self) -> bool:
+        """A script that also changed the weights before its last step is projecting them, as part of its training."""
+        return _differ(self._after, self._sample()) and not _differ(*self._gap)
+
+
+@contextlib.contextmanager
+def preserved(tensors: list[torch.Tensor]) -> Iterator[None]:
+    values = [tensor.data.cpu().clone() for tensor in tensors]
+    try:
+        yield
+    finally:
+        for tensor, value in zip(tensors, values):
+            tensor.data.copy_(value)
