@@ -45,9 +45,9 @@ def sized(struct: str, **members: Any) -> Any:
 
 def type_of(dtype: Any) -> int:
     """Return the p2p_dtype of a numpy type."""
-    if np.dtype(dtype) not in _TYPES:
+    if (kind := _TYPES.get(np.dtype(dtype))) is None:
         raise TypeError(f"type {np.dtype(dtype)}: expected float32 or float64")
-    return _TYPES[np.dtype(dtype)]
+    return kind
 
 
 def dtype_of(number: int) -> np.dtype:

@@ -7,7 +7,7 @@ import numbers
 import re
 import signal
 import threading
-from typing import Any, Callable, ClassVar, Iterator
+from typing import Any, Callable, ContextManager, ClassVar, Iterator
 
 import numpy as np
 
@@ -223,16 +223,22 @@ def vector_of(name: str, value: Any, shape: tuple[int, ...], dtype: np.dtype) ->
     return np.array(array, dtype, order="C")
 
 
-@contextlib.contextmanager
-def delayed_interrupt() -> Iterator[None]:
+def delayed_interrupt() -> ContextManager[None]:
     """Defer Ctrl-C until a library call returns, because it would break a round that runs custom Python code.
 
     A second Ctrl-C takes effect at once, so that an endless loop can still be interrupted.
     """
     is_exposed = _registrations and threading.current_thread() is threading.main_thread()
     if not is_exposed or not callable(handler := signal.getsignal(signal.SIGINT)):
-        yield
-        return
+        return _UNDELAYED
+    return _delaying(handler)
+
+
+_UNDELAYED = contextlib.nullcontext()  # far cheaper than a generator, and used for each layer in each step
+
+
+@contextlib.contextmanager
+def _delaying(handler: Callable[..., Any]) -> Iterator[None]:
     delayed = []
 
     def delay(*arguments: Any) -> None:

@@ -12,11 +12,10 @@ import numpy as np
 from scipy import sparse, special
 from sklearn.compose import ColumnTransformer, TransformedTargetRegressor
 from sklearn.impute import SimpleImputer
-from sklearn.linear_model import LinearRegression, LogisticRegression, PoissonRegressor
+from sklearn.linear_model import LinearRegression, LogisticRegression, PoissonRegressor, SGDClassifier
 from sklearn.neural_network import MLPClassifier, MLPRegressor
 from sklearn.pipeline import Pipeline, make_pipeline
 from sklearn.preprocessing import FunctionTransformer, OneHotEncoder
-from sklearn.svm import LinearSVC
 
 
 @dataclasses.dataclass(frozen=True)
@@ -139,7 +138,9 @@ def _fitted(estimator: Any, features: int, classes: np.ndarray | None) -> Any:
 
 def _linear(network: Network, W: np.ndarray, b: np.ndarray) -> Any:
     if network.classes is not None:
-        estimator = _fitted(LogisticRegression() if network.has_logits else LinearSVC(), W.shape[1], network.classes)
+        estimator = _fitted(
+            LogisticRegression() if network.has_logits else SGDClassifier(), W.shape[1], network.classes
+        )
         estimator.coef_, estimator.intercept_ = W, b
         return estimator
     estimator = PoissonRegressor() if network.response == "count" else LinearRegression()

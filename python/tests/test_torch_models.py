@@ -222,9 +222,9 @@ def test_a_robust_swarm_refuses_a_matrix_that_changes():
 
 
 class Growing(nn.Linear):
-    def __init__(self):
+    def __init__(self, size):
         super().__init__(2, 2)
-        self.register_buffer("cache", torch.zeros(1))
+        self.register_buffer("cache", torch.zeros(size))
 
     def forward(self, size):
         if size:
@@ -233,17 +233,19 @@ class Growing(nn.Linear):
 
 
 @both
-@pytest.mark.parametrize("sizes", [(3, 0), (3, 4)])
-def test_a_new_shape_is_adopted_unless_the_nodes_disagree(wrapper, sizes):
+@pytest.mark.parametrize("first, sizes", [(1, (3, 0)), (2, (3, 3)), (1, (3, 4)), (2, (3, 0))])
+def test_a_new_shape_is_adopted_unless_the_nodes_disagree(wrapper, first, sizes):
+    """A node with the size 0 keeps its buffer, which only a placeholder with one entry may give up."""
+
     def node(swarm, rank):
-        model = Growing()
+        model = Growing(first)
         handle, optimizer = attach(wrapper, model, momentum(model), swarm)
         for _ in range(12):
             step(optimizer, lambda: model(sizes[rank]))
         handle.leave()
         return model.cache.tolist()
 
-    if all(sizes):
+    if (first, sizes) in [(1, (3, 4)), (2, (3, 0))]:
         with pytest.raises(p2popt.NotSupported, match="buffer cache has got different shapes"):
             p2popt.simulate(2).run(node)
     else:

@@ -57,9 +57,10 @@ class _Tie(torch.autograd.Function):
 def _accumulator_of(parameter: torch.Tensor) -> Any:
     """Return the parameter's gradient accumulator, which runs once per pass even for a shared parameter, and lives
     only while it is referenced."""
-    required = parameter.requires_grad
-    accumulator = parameter.requires_grad_().expand_as(parameter).grad_fn.next_functions[0][0]
-    parameter.requires_grad_(required)
+    if parameter.requires_grad:
+        return parameter.expand_as(parameter).grad_fn.next_functions[0][0]
+    accumulator = _accumulator_of(parameter.requires_grad_())
+    parameter.requires_grad_(False)
     return accumulator
 
 
@@ -176,16 +177,19 @@ class Backward:
         self._used.add(index)
         self._seen.add(index)
         if self._averages:
-            with self.interruptible():
+            try:  # as `interruptible`, which is too slow for each parameter
                 for ready in [index] if self._sent else self._seen:
                     self._send(ready)
+            except KeyboardInterrupt:
+                self._abandon()
+                raise
 
     def _send(self, index: int) -> None:
         """As with DDP, a parameter that this node has not used contributes the gradient that it still has."""
         parameter = self._parameters[index]
         self._sent.add(index)
-        if parameter.grad is not None and (index in self._used or parameter.requires_grad):
-            self.link.put(index, parameter.grad)
+        if (gradient := parameter.grad) is not None and (index in self._used or parameter.requires_grad):
+            self.link.put(index, gradient)
 
     def end(self, averages: torch.Tensor | bool) -> None:
         self._averages, self._is_tied, self._is_expected = None, True, False

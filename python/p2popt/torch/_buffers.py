@@ -5,18 +5,25 @@ from typing import Any, Collection
 import torch
 from torch.ao.quantization import FakeQuantizeBase, ObserverBase
 
+from .._library import lib
 from ..errors import NotSupported
 from ._state import State
 from ._vector import assign
 
-UNEQUAL_SHAPES = (
-    "buffer {} has got different shapes at the nodes, so it has no mean: "
-    "register it with persistent=False, or set buffers='local'"
+KEEP_LOCAL = "register it with persistent=False, or set buffers='local'"
+UNEQUAL_SHAPES = "buffer {} has got different shapes at the nodes, so it has no mean: " + KEEP_LOCAL
+_TOO_LARGE = (
+    "buffer {} changes, but resized, infinite and integer buffers can share only 1 MiB a round: " + KEEP_LOCAL
 )
 
 
 def is_continuous(buffer: torch.Tensor) -> bool:
     return buffer.is_floating_point() or buffer.is_complex()
+
+
+def is_placeholder(shape: torch.Size) -> bool:
+    """Return whether a buffer may be waiting for its first use. A module could rely on the size of a larger one."""
+    return shape.numel() <= 1
 
 
 def _has_layer(module: Any, buffer: torch.Tensor) -> bool:
@@ -54,15 +61,19 @@ class Buffers:
                 changes[index] = buffer.data.double() - common.double()
             else:
                 values[index] = buffer
+        sizes = {index: value.numel() * value.element_size() for index, value in values.items()}
+        if sum(sizes.values()) > lib.P2P_NOTE_MAX:
+            raise NotSupported(_TOO_LARGE.format(self._state.buffer_names[max(sizes, key=sizes.get)]))
         return changes, values
 
     def _combine(self, index: int, values: list[torch.Tensor], nodes: int) -> torch.Tensor:
         """A node that has sent nothing counts with the common value, unless that is a placeholder."""
         common = self._common[index]
+        shapes = {value.shape for value in values}
+        if len(shapes | {common.shape} if len(values) < nodes and not is_placeholder(common.shape) else shapes) > 1:
+            raise NotSupported(UNEQUAL_SHAPES.format(self._state.buffer_names[index]))
         if not is_continuous(common):
             return values[0]
-        if any(value.shape != values[0].shape for value in values):
-            raise NotSupported(UNEQUAL_SHAPES.format(self._state.buffer_names[index]))
         if common.shape == values[0].shape and common.isfinite().all():
             values = values + [common.cpu()] * (nodes - len(values))
         return torch.stack(values).to(torch.promote_types(common.dtype, torch.float64)).mean(0)

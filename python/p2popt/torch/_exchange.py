@@ -45,9 +45,13 @@ def check_swarm(swarm: Swarm) -> None:
     )
 
 
-def _parts(outcome: StepResult, subject: str) -> dict[int, Any]:
-    """A note is empty, or a dictionary. Return its item with this subject, for each node that has sent one."""
-    notes = {rank: decode(note) for rank, note in sorted(outcome.notes.items()) if note}
+def _notes(outcome: StepResult) -> dict[int, dict[str, Any]]:
+    """A note is empty, or a dictionary."""
+    return {rank: decode(note) for rank, note in sorted(outcome.notes.items()) if note}
+
+
+def _parts(notes: dict[int, dict[str, Any]], subject: str) -> dict[int, Any]:
+    """Return the item with this subject, for each node that has sent one."""
     return {rank: note[subject] for rank, note in notes.items() if subject in note}
 
 
@@ -99,14 +103,20 @@ class Exchange:
 
     # ---- a round
 
+    def _is_direct(self, tensor: torch.Tensor) -> bool:
+        """Return whether the averager can use the tensor's own memory."""
+        return tensor.is_cpu and tensor.dtype is self._dtype and tensor.is_contiguous()
+
     def _put(self, layer: int, tensor: torch.Tensor) -> torch.Tensor:
-        values = real(tensor.to_dense() if tensor.is_sparse else tensor).to("cpu", self._dtype).contiguous()
+        values = real(tensor.to_dense() if tensor.is_sparse else tensor)
+        if not self._is_direct(values):
+            values = values.to("cpu", self._dtype).contiguous()
         self._averager.put(layer, values.numpy())
         return values
 
     def _get(self, layer: int, tensor: torch.Tensor) -> bool:
         target = real(tensor)
-        is_direct = target.device.type == "cpu" and target.dtype == self._dtype and target.is_contiguous()
+        is_direct = self._is_direct(target)
         values = target if is_direct else torch.empty(target.shape, dtype=self._dtype, device="cpu")
         if (is_used := self._averager.get(layer, values.numpy())) and not is_direct:
             target.copy_(values)
@@ -136,15 +146,16 @@ class Exchange:
         outcome = self._averager.step(encode(note) if note else b"", flag=is_finished)
         if outcome is None:
             return None
-        self.is_stopped = bool(_parts(outcome, "stop"))
+        notes = _notes(outcome)
+        self.is_stopped = bool(_parts(notes, "stop"))
         if self.is_stopped:
             self._buffers.merge({}, [], 1)
             return None
         self._state.steps += 1
         self._loop_end.note_round(self._state.steps, len(outcome.notes) == 1 < self._nodes)
-        self._buffers.merge(self._mean_changes(), _parts(outcome, "buffers").values(), len(outcome.notes))
+        self._buffers.merge(self._mean_changes(), _parts(notes, "buffers").values(), len(outcome.notes))
         self._norms.after_mean()
-        if "watch" in note and self._watch.needs_repair(_parts(outcome, "watch")):
+        if "watch" in note and self._watch.needs_repair(_parts(notes, "watch")):
             self._averager.invalidate_state()
         return outcome
 
@@ -174,7 +185,7 @@ class Exchange:
     def gather(self, subject: str, value: Any) -> dict[int, Any]:
         """Return the values of the nodes that ask for this subject between the same two rounds."""
         subject += f" {self._state.steps}"  # A node with an old state takes part too.
-        return _parts(self._averager.gather(encode({subject: value})), subject)
+        return _parts(_notes(self._averager.gather(encode({subject: value}))), subject)
 
     def gather_for_mean(self, subject: str, value: Any) -> list[Any]:
         values = self.gather(subject, value)

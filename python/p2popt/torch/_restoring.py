@@ -5,6 +5,8 @@ from typing import Iterator
 
 import torch
 
+from ._vector import assign
+
 _TENSORS, _ENTRIES = 3, 64  # in a sample
 
 
@@ -41,4 +43,4 @@ def preserved(tensors: list[torch.Tensor]) -> Iterator[None]:
         yield
     finally:
         for tensor, value in zip(tensors, values):
-            tensor.data.copy_(value)
+            assign(tensor, value)

@@ -14,16 +14,13 @@ import torch
 from ..errors import NotSupported
 from ..node import Node
 from ._batch_norm import BatchNorms
-from ._buffers import UNEQUAL_SHAPES, is_continuous
+from ._buffers import KEEP_LOCAL, UNEQUAL_SHAPES, is_continuous, is_placeholder
 from ._names import plain
 from ._vector import real
 
 _AXES_MAX = 16  # of a buffer whose shape the nodes agree on
 _WATCH_PERIOD = 32  # most rounds between two means that only ask for changes; a power of 2
-_ROBUST = (
-    "buffer {} changes in training, but a Byzantine-robust swarm averages only vectors of a fixed size: "
-    "register it with persistent=False, or set buffers='local'"
-)
+_ROBUST = "buffer {} changes, but a Byzantine-robust swarm averages only vectors of a fixed size: " + KEEP_LOCAL
 
 
 def _is_statistic(buffer: torch.Tensor) -> bool:
@@ -143,9 +140,12 @@ class Statistics:
             if not np.allclose(mean, own[1:] if own[0] else mean.round(), rtol=0, atol=1e-3):
                 raise NotSupported(UNEQUAL_SHAPES.format(name))
             axes, *sizes = (int(value) for value in mean.round())
-            had_values = tuple(sizes[:axes]) == self._shapes[name] and bool(self._watched[name].isfinite().all())
+            is_resized, is_partial = tuple(sizes[:axes]) != self._shapes[name], share < 1 - 1e-9
+            if is_resized and is_partial and not is_placeholder(self._shapes[name]):
+                raise NotSupported(UNEQUAL_SHAPES.format(name))
+            lacks_values = is_partial and (is_resized or not self._watched[name].isfinite().all())
             self.follow({name: sizes[:axes]})
-            if share < 1 - 1e-9 and not had_values:
+            if lacks_values:
                 self._fill(node, name, bool(own[0]))
 
     def _fill(self, node: Node, name: str, has_values: bool) -> None:
