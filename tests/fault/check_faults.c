@@ -76,6 +76,25 @@ START_TEST(a_partition_heals)
 }
 END_TEST
 
+/* A site that the run needs keeps its edges, so its connections must be replaced although no edge has timed out. */
+START_TEST(forgotten_connections_of_a_needed_site_are_replaced)
+{
+    crowd_prepare(&c, (crowd_setup){ .nodes = 3, .scheme = "tcp", .secure = 1 },
+                  KEYS("topology=complete", "method=acold", "tolerance=1e-10", "report-every=1"));
+    crowd_relay(&c);
+    for (size_t i = 0; i < c.n; i++)
+        c.pause[i] = 0.02;
+    crowd_start_all(&c);
+    crowd_until_round(&c, 0, 2);
+    for (uint32_t to = 1; to < c.n; to++)
+        crowd_order_both(&c, (relay_order){ .from = 0, .to = to, .fault = RELAY_FORGET });
+    crowd_until_over(&c);
+    ck_with_log(&c.seen, c.status[0] == P2P_OK && strstr(c.seen.log, "is absent") == NULL, "%s",
+                "an edge has failed");
+    crowd_finish(&c);
+}
+END_TEST
+
 /*
  * Link 0-1 stalls four times for 100 rounds, which must proceed without a timeout. It is then cut twice, so that
  * messages are lost.
@@ -155,7 +174,7 @@ main(void)
 {
     const char *seeds = getenv("FAULT_SEEDS");
     Suite *suite = suite_create("faults");
-    TCase *tc = tcase_create("faults"), *stragglers = tcase_create("stragglers");
+    TCase *tc = tcase_create("faults"), *stragglers = tcase_create("stragglers"), *proxy = tcase_create("proxy");
 
     tcase_set_timeout(tc, 300);
     tcase_add_test(tc, edges_recover);
@@ -165,5 +184,8 @@ main(void)
     tcase_set_timeout(stragglers, 300);
     tcase_add_test(stragglers, a_swarm_that_skips_stragglers_survives_a_flapping_link);
     suite_add_tcase(suite, stragglers);
+    tcase_set_timeout(proxy, 300);
+    tcase_add_test(proxy, forgotten_connections_of_a_needed_site_are_replaced);
+    suite_add_tcase(suite, proxy);
     return run_suites(1, &suite);
 }

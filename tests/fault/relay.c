@@ -34,6 +34,7 @@ typedef struct {
 
 typedef struct {
     int used, ending; /* ending: one end has closed, the other gets what is left */
+    int is_forgotten;
     size_t route;
     end ends[2]; /* who connected, and where that leads */
 } connection;
@@ -243,6 +244,8 @@ take_order(relay *self)
         w->passed = 0;
         if (o.fault == RELAY_CUT)
             close_route(self, i);
+        for (connection *c = self->connections; o.fault == RELAY_FORGET && c < self->connections + CONNECTIONS; c++)
+            c->is_forgotten |= c->route == i;
         if (o.fault == RELAY_REPLAY && w->replayer == 0 && (w->replayer = connect_onward(w)) >= 0)
             send(w->replayer, w->recording, w->recorded, MSG_NOSIGNAL);
     }
@@ -274,7 +277,7 @@ stalls(const relay *self, const connection *c)
 {
     const route *w = &self->routes[c->route];
 
-    return w->faulty && w->order.fault == RELAY_STALL;
+    return c->is_forgotten || (w->faulty && w->order.fault == RELAY_STALL);
 }
 
 /* Milliseconds until something is due by itself. */

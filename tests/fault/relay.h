@@ -17,7 +17,8 @@ typedef enum {
     RELAY_TRUNCATE, /* half of what comes next passes, then its connection ends */
     RELAY_CORRUPT,  /* one byte in `amount` is changed */
     RELAY_FAULTS,
-    RELAY_REPLAY /* an attack: bytes are sent twice, and a new connection repeats the start of the first one */
+    RELAY_FORGET, /* the present connections stall for good, but new ones work */
+    RELAY_REPLAY  /* an attack: bytes are sent twice, and a new connection repeats the start of the first one */
 } relay_fault;
 
 /** A fault on the route from one node to another, with its duration. It replaces an earlier fault of this route. */

@@ -58,11 +58,11 @@ cut_origin(p2pi_link *link)
 }
 
 static void
-reconnect(p2pi_link *link, size_t neighbour)
+reconnect(p2pi_link *link, size_t neighbour, bool must_resume)
 {
     p2pi_link *inner = ((spoiler *)link)->inner;
 
-    inner->vt->reconnect(inner, neighbour);
+    inner->vt->reconnect(inner, neighbour, must_resume);
 }
 
 static p2pi_packet *

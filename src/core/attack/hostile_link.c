@@ -102,9 +102,9 @@ cut(p2pi_link *link)
 }
 
 static void
-reconnect(p2pi_link *link, size_t neighbour)
+reconnect(p2pi_link *link, size_t neighbour, bool must_resume)
 {
-    inner_of(link)->vt->reconnect(inner_of(link), neighbour);
+    inner_of(link)->vt->reconnect(inner_of(link), neighbour, must_resume);
 }
 
 p2pi_link *

@@ -64,9 +64,9 @@ no_disconnection(p2pi_link *link)
 }
 
 static void
-no_reconnection(p2pi_link *link, size_t neighbour)
+no_reconnection(p2pi_link *link, size_t neighbour, bool must_resume)
 {
-    (void)link, (void)neighbour;
+    (void)link, (void)neighbour, (void)must_resume;
 }
 
 static const p2pi_link_vt link_vt = { .packet = make_packet,

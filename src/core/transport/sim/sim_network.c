@@ -517,9 +517,9 @@ disconnect_nothing(p2pi_link *link)
 }
 
 static void
-reconnect_nothing(p2pi_link *link, size_t neighbour)
+reconnect_nothing(p2pi_link *link, size_t neighbour, bool must_resume)
 {
-    (void)link, (void)neighbour;
+    (void)link, (void)neighbour, (void)must_resume;
 }
 
 static const p2pi_link_vt link_vt = { .packet = make_packet,
