@@ -8,6 +8,7 @@ cd "$folder"
 
 cat >swarm.yaml <<END
 name: "own method"
+format: 2
 topology: "star"            # node 0 is the parameter server
 # A node sends the difference between its gradient and a shift that follows the gradient. The uplink keeps the largest
 # fifth of the entries, and the downlink rounds to powers of two. Three of the four nodes take part in each round.

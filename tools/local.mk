@@ -2,7 +2,7 @@ EXTRA_DIST += %D%/abi %D%/additions.awk %D%/check-layers %D%/check-release %D%/c
 	%D%/make-pictures %D%/make-wheel %D%/includes.awk %D%/portable-headers %D%/arm64-sysroot %D%/check-systems \
 	%D%/checks.mk %D%/run-suite %D%/select-suites %D%/summary %D%/lint %D%/changed-files %D%/c-code.awk \
 	%D%/nested-conditionals.awk %D%/statements.awk %D%/type-names.awk %D%/choose-python src/layers src/layer-exceptions \
-	%D%/part-sizes %D%/upgrade-0.10 .ci/run .clang-tidy tests/.clang-tidy .shellcheckrc
+	%D%/part-sizes .ci/run .clang-tidy tests/.clang-tidy .shellcheckrc
 EXTRA_DIST += %D%/lint-exempt .eslintrc.json .flake8
 
 # File names are unique, so one set of flags serves all files.

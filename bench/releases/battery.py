@@ -9,7 +9,6 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 import numpy as np
-import release_0_10
 
 DEFAULTS = {"rounds": 3000, "tolerance": "auto", "transport": "sim"}
 INEXACT = "approximate", "unchecked"  # the outcomes of successful robust runs and training runs
@@ -72,7 +71,6 @@ class TableProblem:
 
     def result(self, output: dict) -> Result:
         """If rows are held out, their loss is the error, because the training loss can hide a bad model."""
-        output = release_0_10.adapt_summary(output)
         measure = "gap" if output["validation_loss"] is None else "validation_loss"
         error, objective = (math.nan if output[key] is None else output[key] for key in (measure, "objective"))
         costs = {"rounds": output["rounds"], "bytes": output["bytes_per_node"]}

@@ -22,7 +22,6 @@ TREE = HERE.parents[1]
 sys.path.append(str(TREE / "bench/problems"))
 
 import battery
-import release_0_10
 from large_problems import PROBLEMS, Problem
 from process_cost import measure
 
@@ -62,9 +61,7 @@ class Build:
     def compile(self, folder: Path, *sources: str) -> Path:
         """Compile C files of bench/ against this build, and return the program."""
         compiler, program = shlex.split(os.getenv("CC", "cc")), folder / "solve"
-        paths = [folder / source for source in sources]
-        for path in paths:
-            path.write_text(release_0_10.adapt_source((HERE / path.name).read_text(), self.include))
+        paths = [HERE / source for source in sources]
         measure(*compiler, "-O2", "-I", self.include, "-I", HERE, *paths, self.library, "-lm", "-o", program)
         return program
 

@@ -8,7 +8,6 @@ import time
 
 import numpy as np
 import p2popt
-import release_0_10
 
 NODES = 3
 
@@ -33,5 +32,4 @@ def main(dim: int, rounds: int, method: str, compressor: str) -> None:
 
 
 if __name__ == "__main__":
-    release_0_10.adapt_package(p2popt)
     main(int(sys.argv[1]), int(sys.argv[2]), *sys.argv[3:])

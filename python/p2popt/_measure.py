@@ -8,7 +8,6 @@ from . import _units
 from ._library import ffi
 from ._swarm_run import SwarmRun
 from .errors import Diverged, InvalidArgument
-from .results import refuse_former_field
 
 FIELDS = {name: name for name in ("gap", "accuracy", "validation_loss", "validation_accuracy")}
 FIELDS.update(SwarmRun.FIELDS, nominal_bits_per_node="nominal")
@@ -77,7 +76,6 @@ class Measure:
             raise InvalidArgument(f"measure={text!r}: expected FIELD, FIELD tail, or FIELD when FIELD <=|>= NUMBER")
         self.text, (self.field, self._tail, self.trigger, relation, limit) = text, match.groups()
         for field in self.field, self.trigger or self.field:
-            refuse_former_field(field)
             if field not in FIELDS:
                 raise InvalidArgument(f"measure={text!r}: {field} is not a field: expected {', '.join(FIELDS)}")
         self.maximise, self._sign = worst(self.field) == 0, -1 if relation == ">=" else 1

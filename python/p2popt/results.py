@@ -12,13 +12,20 @@ if TYPE_CHECKING:
     import pandas
 
 _LOGARITHMIC = {"gap": "f - f*", "optimality": "bound on f - f*", "consensus_distance": "consensus distance"}
-_FORMER_FIELDS = {"value": "objective", "validation_value": "validation_loss", "residual": "optimality"}
+# The fields in the histories of 0.6.0 to 0.10.0, where they differ from today's. Only a node counts `payload_bits`.
+_EARLY_FIELDS = {"value": "objective", "validation_value": "validation_loss", "residual": "optimality"}
+_EARLY_NODE_FIELDS = _EARLY_FIELDS | {
+    "value": "local_objective",
+    "payload_bits": "bits_sent",
+    "bytes_out": "bytes_sent",
+    "bytes_in": "bytes_received",
+}
 
 
-def refuse_former_field(name: str) -> None:
-    """Raise InvalidArgument if this is the name that a field of run.jsonl had in release 0.10."""
-    if name in _FORMER_FIELDS:
-        raise InvalidArgument(f"field {name!r}: replaced by {_FORMER_FIELDS[name]}")
+def _row_of(line: bytes) -> dict[str, Any]:
+    fields = json.loads(line)
+    names = _EARLY_NODE_FIELDS if "payload_bits" in fields.keys() else _EARLY_FIELDS
+    return {names.get(key, key): float("nan") if value is None else value for key, value in fields.items()}
 
 
 def frame_of(rows: list[dict[str, Any]], label: str) -> "pandas.DataFrame":
@@ -44,9 +51,7 @@ def read_run(path: str | os.PathLike) -> "pandas.DataFrame":
     with open(os.path.join(path, "run.jsonl") if os.path.isdir(path) else path, "rb") as file:
         for number, line in enumerate(file, 1):
             try:
-                rows.append(
-                    {key: float("nan") if value is None else value for key, value in json.loads(line).items()}
-                )
+                rows.append(_row_of(line))
             except (ValueError, AttributeError):
                 if line.endswith(b"\n"):
                     raise InvalidArgument(f"{file.name}:{number}: expected a JSON object") from None
@@ -61,7 +66,6 @@ def _as_frame(run: Any) -> "pandas.DataFrame":
 
 def _column(frame: "pandas.DataFrame", name: str) -> Any:
     if name not in frame:
-        refuse_former_field(name)
         raise InvalidArgument(f"column {name!r}: expected one of {', '.join(frame)}")
     return frame[name].to_numpy()
 

@@ -221,7 +221,6 @@ class Swarm:
 
     def replace(self, **arguments: Any) -> "Swarm":
         """Return a new `Swarm` with these constructor arguments replaced. A configuration file is read again."""
-        # Settings are applied in order. The new values go last, so that they also override a former name of their setting.
         kept = {name: value for name, value in self._arguments.items() if name not in arguments}
         return type(self)(**kept, **arguments)
 

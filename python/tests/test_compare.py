@@ -147,7 +147,6 @@ def test_the_figure_has_the_median_of_the_seeds():
         ([dict(method="cold", shard="by-label")], {}, "no settings that define the problem"),
         (["cold"], dict(measure="loss"), "loss is not a field"),
         (["cold"], dict(measure="round when gap < 1"), "expected FIELD"),
-        (["cold"], dict(measure="round when value <= 1"), "field 'value': replaced by objective"),
         (["cold"], dict(measure="validation_loss"), "do not report this value"),
         (["cold"], dict(seeds=0), "seeds=0: expected an integer from 2"),
         (["cold"], dict(rounds=1e2), "rounds=100.0: expected an integer from 1"),

@@ -36,9 +36,6 @@ from scipy.sparse import linalg as sparse_linalg
 
 import p2popt
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "bench/releases"))
-import release_0_10
-
 NODES, ROUNDS = 3, 1000
 F32_ACCURACY, F64_ACCURACY = 1e-2, 1e-4
 PADDED_DIM = 130  # just above the size up to which every problem gets a dense matrix
@@ -548,6 +545,5 @@ if __name__ == "__main__":
         sys.exit(main(SAMPLE))
     if sys.argv[1] == "--compare":
         sys.exit(compare(*sys.argv[2:]))
-    release_0_10.adapt_package(p2popt)
     first, count = map(int, sys.argv[1:])
     sys.exit(main(range(first, first + count)))

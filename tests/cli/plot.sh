@@ -118,7 +118,6 @@ check "compressors form a curve for each family" of_compressors
 
 sed '3s/}//' run/run.jsonl >cut.jsonl
 check "a damaged line" refuses "cut.jsonl:3: expected a line of run.jsonl" cut.jsonl
-check "the former name of a field" refuses '--y: field "value": replaced by objective' run --y value
 check "a missing quantity" refuses '--y bound: "run" has no such values: expected gap, loss' run --y bound
 check "a simulation without time" refuses "all times are 0" run --x seconds
 check "runs together with compressors" refuses "no common quantity" run compared

@@ -39,10 +39,10 @@ replaces() {
     results || return 1
     ! "$P2POPT" "$@" --output old 2>err && said err --force || return 1
     cmp old/model.json "$studies/rate.json" || return 1
-    "$P2POPT" "$@" --output old --force >out 2>err && said err old/study.json "$last" || return 1
+    "$P2POPT" "$@" --output old --force >out 2>err || return 1
     ! grep -r p_value old
 }
-check "reference replaces a study's model only with --force, and points out its other files" replaces \
+check "reference replaces a study's model only with --force" replaces \
     reference csv:use=dose:trial.csv --label ill
 check "and so does a run whose model has no coefficient table" replaces \
     run csv:use=dose:trial.csv --label ill --problem svm --transport sim
@@ -53,8 +53,7 @@ moves() {
     "$P2POPT" node --swarm site/swarm.yaml --rank 0 --key site/node-0.cert_secret --output old >out 2>err || return 1
     cmp old/earlier-1/model.json "$studies/rate.json" || return 1
     said old/earlier-1/coefficients.csv p_value || return 1
-    ! test -e old/coefficients.csv || return 1
-    said err old/study.json "$last"
+    ! test -e old/coefficients.csv
 }
 check "a node moves it aside, together with its coefficients" moves
 plan

@@ -2,7 +2,6 @@
 #include "claim/claim_file.h"
 
 #include "claim/claim_formula.h"
-#include "common/former_fields.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -177,7 +176,6 @@ read_minimum(claim *c, char *words)
     if (!isfinite(value) || *end != '\0' || c->case_count == 0 || c->cases[c->case_count - 1].minimum.field != NULL)
         return p2p_fail(P2P_EPARSE, "minimum %s: expected a field and a number, after a case without a minimum",
                         field);
-    P2P_TRY(refuse_former_field(field));
     for (claim_case *of_case = c->cases; of_case < c->cases + c->case_count; of_case++)
         if (of_case->minimum.field == NULL)
             of_case->minimum = (contest_minimum){ field, value };
@@ -248,8 +246,6 @@ read_plot(claim *c, char *words)
     if (strchr(words, ' ') == NULL || strchr(words, ' ') != strrchr(words, ' '))
         return p2p_fail(P2P_EPARSE, "plot %s: expected two fields of run.jsonl", words);
     c->plot_x = strsep(&words, " ");
-    P2P_TRY(refuse_former_field(c->plot_x));
-    P2P_TRY(refuse_former_field(words));
     return set_once(&c->plot_y, "plot", words);
 }
 

@@ -3,8 +3,6 @@
  */
 #include "trial/trial_measure.h"
 
-#include "common/former_fields.h"
-
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -47,8 +45,7 @@ trial_measure_parse(trial_measure *out, char *words)
         out->reading = strcmp(words, "tail") == 0 ? MEASURE_TAIL : MEASURE_WHEN;
     if (out->field == NULL || (out->reading == MEASURE_WHEN && !read_trigger(out, words)))
         return p2p_fail(P2P_EPARSE, "expected FIELD, FIELD tail, or FIELD when FIELD <=|>= NUMBER");
-    P2P_TRY(refuse_former_field(out->field));
-    return out->trigger != NULL ? refuse_former_field(out->trigger) : P2P_OK;
+    return P2P_OK;
 }
 
 bool

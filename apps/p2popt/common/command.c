@@ -94,22 +94,13 @@ static void
 check_long_option(const command *self, const struct option *longs, const char *word)
 {
     p2p_suggestion best = { 0 };
-    const char *successor;
     char name[64];
 
     snprintf(name, sizeof name, "%.*s", (int)strcspn(word + 2, "="), word + 2);
     if (has_long_option(longs, name))
         return;
-    successor = option_successor(self->name, name);
-    if (successor != NULL && (successor[0] != '-' || has_long_option(longs, successor + 2)))
-        exit(command_usage_error(self, "--%s: replaced by %s", name, successor));
-    for (const struct option *o = longs; o->name != NULL; o++) {
-        const char *former_name = p2p_swarm_former_name(o->name);
-
-        if (former_name != NULL && strcmp(name, former_name) == 0)
-            exit(command_usage_error(self, "--%s: replaced by --%s", name, o->name));
+    for (const struct option *o = longs; o->name != NULL; o++)
         p2p_suggest(&best, name, strlen(name), o->name);
-    }
     if (strcmp(name, "study") == 0)
         exit(command_usage_error(self, "--study: 0.9.0 was the last release with federated regression; other runs "
                                        "do not hide a site's data, see p2popt-security(7)"));

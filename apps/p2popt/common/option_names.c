@@ -35,33 +35,6 @@ static const option_names table[] = {
     { NULL, 0, { NULL } },
 };
 
-/* The options of 0.10.0 that no longer exist. The library has the former names of settings. */
-static const struct {
-    const char *command; /* NULL: any */
-    const char *name, *successor;
-} former_options[] = {
-    { "compress", "node", "--rank" },
-    { "invite", "name", "--site-name" },
-    { "join", "name", "--site-name" },
-    { "keygen", "name", "--site-name" },
-    { "node", "decimal", "csv:decimal=...:FILE" },
-    { "node", "delimiter", "csv:delimiter=...:FILE" },
-    { "node", "encoding", "csv:encoding=...:FILE" },
-    { "node", "header", "csv:header=...:FILE" },
-    { "plot", "label", "--legend" },
-    { "plot", "log", "--log-axes" },
-    { "topology", "byzantine", "--max-byzantine" },
-    { "topology", "largest", "--largest-component" },
-    { "tune", "accuracy", "--goal accuracy=X" },
-    { "tune", "gap", "--goal gap=X" },
-    { "tune", "loss", "--goal loss=X" },
-    { NULL, "allow-unmasked", "--allow-disclosure" },
-    { NULL, "byzantine", "--attack" },
-    { NULL, "certificate", "--key" },
-    { NULL, "resume-if-any", "--resume=auto" },
-    { NULL, "start", "--warm-start" },
-};
-
 option_names
 option_names_of(const char *name)
 {
@@ -70,16 +43,6 @@ option_names_of(const char *name)
     while (row->name != NULL && strcmp(row->name, name) != 0)
         row++;
     return *row;
-}
-
-const char *
-option_successor(const char *command_name, const char *name)
-{
-    for (size_t i = 0; i < sizeof former_options / sizeof *former_options; i++)
-        if (strcmp(name, former_options[i].name) == 0 &&
-            (former_options[i].command == NULL || strcmp(command_name, former_options[i].command) == 0))
-            return former_options[i].successor;
-    return NULL;
 }
 
 /*

@@ -15,9 +15,6 @@ typedef struct {
 /** Returns the names of a long option. For most options, they are empty. */
 option_names option_names_of(const char *name);
 
-/** Returns what replaces this former option of a command, such as "--attack", or NULL. */
-const char *option_successor(const char *command_name, const char *name);
-
 typedef struct {
     char s[8192];
 } option_text;

@@ -65,10 +65,6 @@ unknown_command(const program *self, const char *word)
                 self->name);
         return EXIT_USAGE;
     }
-    if (strcmp(word, "solve") == 0 && command_named(self, "reference") != NULL) {
-        fprintf(stderr, "%s: command \"solve\": replaced by %s reference\n", self->name, self->name);
-        return EXIT_USAGE;
-    }
     for (const char *const *name = self->other_commands; *name != NULL; name++)
         if (strcmp(word, *name) == 0) {
             fprintf(stderr, "%s: command \"%s\" belongs to another program: use %s %s\n", self->name, word,

@@ -109,6 +109,13 @@ describe_settings(const p2p_swarm *defaults)
     }
 }
 
+/* Next to --site-name, users would take the swarm's --name for that of their site. */
+static bool
+is_ambiguous(const command *own, const char *setting)
+{
+    return strcmp(setting, "name") == 0 && has_row(own->options, "site-name");
+}
+
 /* The headings come first, because the help prints the groups in the order of their first rows. */
 command
 swarm_arguments_join(const command *own, const p2p_swarm *defaults)
@@ -129,7 +136,7 @@ swarm_arguments_join(const command *own, const p2p_swarm *defaults)
         joined[n++] = (command_option)OPTION_GROUP(headings[group]);
         for (size_t i = 0; names[i][0] != '\0'; i++)
             if (p2p_swarm_setting_usage(i).group == group && !has_row(joined, names[i]) &&
-                option_successor(own->name, names[i]) == NULL)
+                !is_ambiguous(own, names[i]))
                 joined[n++] =
                     completed((command_option)SWARM_SETTING(names[i], p2p_swarm_setting_usage(i).argument, NULL));
     }

@@ -84,14 +84,26 @@ add_sample(curve *c, curve_sample sample)
     return P2P_OK;
 }
 
+/* The keys in the histories of 0.6.0 to 0.10.0, where they differ from today's. */
+static const char *const early_keys[CURVE_QUANTITIES] = {
+    [CURVE_BITS] = "payload_bits",
+    [CURVE_BYTES] = "bytes_out",
+    [CURVE_LOSS] = "value",
+    [CURVE_BOUND] = "residual",
+    [CURVE_VALIDATION_LOSS] = "validation_value",
+};
+
 static curve_sample
 sample_of(const json_t *object)
 {
     curve_sample sample = { .missing = json_number_at(object, "missing") };
 
-    for (size_t q = 0; q < CURVE_QUANTITIES; q++)
+    for (size_t q = 0; q < CURVE_QUANTITIES; q++) {
         if (isnan(sample.of[q] = json_number_at(object, curve_quantities[q].key)))
             sample.of[q] = json_number_at(object, curve_quantities[q].own_key);
+        if (isnan(sample.of[q]) && early_keys[q] != NULL)
+            sample.of[q] = json_number_at(object, early_keys[q]);
+    }
     return sample;
 }
 

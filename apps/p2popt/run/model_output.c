@@ -73,23 +73,6 @@ model_output_write(const model_output *self, const char *path)
     return st;
 }
 
-/* These files are left alone, so nobody should take their p-values for those of the new model. */
-static void
-mention_study(const char *folder)
-{
-    static bool is_mentioned; /* continuous mode writes a model after every check */
-    char path[PATH_MAX];
-
-    snprintf(path, sizeof path, "%s/study.json", folder);
-    if (is_mentioned || access(path, F_OK) != 0)
-        return;
-    is_mentioned = true;
-    fprintf(stderr,
-            "p2popt: warning: %s and the other files of that study do not describe the new model; 0.9.0 was the last "
-            "release with federated regression\n",
-            path);
-}
-
 p2p_status
 model_output_write_in(const model_output *self, const char *folder)
 {
@@ -102,8 +85,6 @@ model_output_write_in(const model_output *self, const char *folder)
         st = p2p_model_write(model, path);
     if (st == P2P_OK)
         st = coefficient_table_write(model, folder);
-    if (st == P2P_OK)
-        mention_study(folder);
     p2p_model_destroy(&model);
     return st;
 }

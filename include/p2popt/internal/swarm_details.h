@@ -81,9 +81,6 @@ typedef struct {
 /** Return the presentation of p2p_swarm_options()[index]. An index out of range gives P2P_SETTINGS_UNLISTED. */
 P2P_API p2p_setting_usage p2p_swarm_setting_usage(size_t index);
 
-/** Returns the former name of a renamed setting, which the library now refuses, or NULL if the setting has none. */
-P2P_API const char *p2p_swarm_former_name(const char *setting);
-
 /**
  * Return the number f of Byzantine nodes that the aggregator tolerates; 0 for the mean, or if memory runs out. For an
  * aggregator without an `f` option, it depends on the topology (p2popt-byzantine(7)), and is 1 until that is built.

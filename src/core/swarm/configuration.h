@@ -31,6 +31,12 @@ enum { P2PI_SECURITY_CURVE, P2PI_SECURITY_NONE, P2PI_SECURITY_INSECURE };
 
 enum { P2PI_SETTINGS_MAX = 40 };
 
+/**
+ * The format of a configuration fixes its defaults, so changing one of them needs a new number. In format 1, which is
+ * that of 0.11.0, gossip-lbfgs and its graph are not among them.
+ */
+enum { P2PI_SWARM_FORMAT = 2 };
+
 typedef struct {
     char *endpoint;      /* or NULL */
     char public_key[41]; /* empty: none */
@@ -48,6 +54,7 @@ enum {
 
 struct p2p_swarm {
     p2pi_configuration values;
+    unsigned format;
     char text[P2PI_SETTINGS_MAX]
              [P2P_TEXT_MAX];                /* each setting as p2p_swarm_get returns it; specs are kept verbatim */
     unsigned line[P2PI_SETTINGS_MAX];       /* line of each setting in the file; 0: none */
@@ -69,7 +76,10 @@ p2p_status p2pi_swarm_unknown(const char *setting, const char *further);
 /** Read a configuration from text. path appears in errors. */
 p2p_status p2pi_swarm_parse(p2p_swarm **out, const char *path, const uint8_t *text, size_t len);
 
-/** Returns the row of p2p_swarm_options() that has this name or former name, or NULL. */
+/** Give all omitted settings the defaults of this format. */
+p2p_status p2pi_swarm_set_format(p2p_swarm *self, unsigned format);
+
+/** Returns the row of p2p_swarm_options() that has this name, or NULL. */
 const p2p_option *p2pi_swarm_find(const char *setting);
 
 /** Returns true if the setting was given explicitly, and false if it has its default. */

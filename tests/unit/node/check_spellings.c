@@ -129,31 +129,6 @@ START_TEST(another_spelling_keeps_the_defaults_of_other_keys)
 }
 END_TEST
 
-static const struct {
-    const char *key, *value, *advice;
-} renamed[] = {
-    { "admitter", "", "replaced by admission-key" },
-    { "every", "2s", "replaced by round-duration" },
-    { "layer", "b*=identity", "replaced by layer-compressors" },
-    { "layer-compressors", "b*", "expected LAYER=SPEC" }, /* the new name is validated like the old one */
-    { "own-entries", "allow", "replaced by allow-unprotected-variables" },
-    { "rounds", "never", "replaced by \"unlimited\"" },
-    { "rows", "1,2", "replaced by site-rows" },
-    { "seats", "4", "replaced by max-nodes" },
-};
-
-/* Applications pass these names as strings, so the compiler cannot find them. */
-START_TEST(the_former_name_of_a_setting_is_refused_with_the_new_one)
-{
-    p2p_swarm *s;
-
-    ck_ok(p2p_swarm_new(&s));
-    ck_assert_int_ne(p2p_swarm_set(s, renamed[_i].key, renamed[_i].value), P2P_OK);
-    ck_assert_ptr_nonnull(strstr(p2p_last_error(), renamed[_i].advice));
-    p2p_swarm_destroy(&s);
-}
-END_TEST
-
 /* "medium" is no aggregator. Asking for its traits must not overwrite the message of an earlier error. */
 START_TEST(a_wrong_spec_has_no_traits_and_keeps_the_last_error)
 {
@@ -212,8 +187,6 @@ spellings_suite(void)
     tcase_add_loop_test(tc, another_spelling_within_a_method_gives_the_same_run, 0, 5);
     tcase_add_test(tc, another_spelling_keeps_the_defaults_of_other_keys);
     tcase_add_loop_test(tc, no_row_depends_on_a_colon_or_on_a_written_default, 0, P2P_FAMILY_COUNT);
-    tcase_add_loop_test(tc, the_former_name_of_a_setting_is_refused_with_the_new_one, 0,
-                        sizeof renamed / sizeof *renamed);
     tcase_add_test(tc, a_wrong_spec_has_no_traits_and_keeps_the_last_error);
     tcase_add_loop_test(tc, the_row_of_a_key_decides_whether_the_handshake_compares_it, 0, 4);
     suite_add_tcase(suite, tc);

@@ -55,6 +55,58 @@ START_TEST(the_sites_of_a_file_wait_two_weeks_for_their_root)
 }
 END_TEST
 
+static const struct {
+    const char *file, *setting, *value;
+} meanings[] = {
+    { "format: 2\n", "method", "gossip-lbfgs" },
+    { "format: 1\n", "method", "acold" },
+    { "name: a\n", "method", "acold" },
+    { "name: a\n", "topology", "ring" },
+    { "compressor: topk\n", "compressor", "topk" },
+    { "rounds: never\n", "rounds", "unlimited" },
+    { "rows: 10,20\n", "site-rows", "10,20" },
+    { "own-entries: allow\n", "allow-unprotected-variables", "1" },
+    { "patience: never\n", "straggler-timeout", "none" },
+    { "layer: W1=qinf;b*=topk:k=3;topk=sign\n", "layer-compressors", "W1=qinf:bits=2;b*=topk:k=3;topk=sign" },
+    { "compressor: topk:index=gaps+qinf\nseats: 0\n", "compressor", "topk:k=1%,index=gaps+qinf:bits=2" },
+    { "part: 0\ncompressor: scaled(randk)\n", "compressor", "scaled(randk:k=1%)" },
+    { "part: 0\nmethod: gmc:up=randk:shared=1\n", "method", "gmc:up=(randk:k=1%,shared=1)" },
+    { "part: 0\nmethod: sgd:schedule=cosine\n", "method", "sgd:schedule=cosine,total=1000" },
+    { "part: 0\nrounds: 5\n", "tolerance", "0" },
+    { "part: 0\nrounds: 5\ndata: sample:heart\n", "tolerance", "auto" },
+};
+
+/* A file that is written again has only today's names, and must still mean the same. */
+START_TEST(a_file_means_what_it_meant_to_its_release)
+{
+    p2p_swarm *s;
+
+    write_config(meanings[_i].file);
+    for (int pass = 0; pass < 2; pass++) {
+        ck_ok(p2p_swarm_read(&s, path));
+        ck_assert_str_eq(p2p_swarm_get(s, meanings[_i].setting), meanings[_i].value);
+        ck_ok(p2p_swarm_write(s, path));
+        p2p_swarm_destroy(&s);
+    }
+}
+END_TEST
+
+START_TEST(later_formats_and_misplaced_early_names_are_refused)
+{
+    p2p_swarm *s;
+
+    write_config("format: 3\n");
+    ck_fails(p2p_swarm_read(&s, path), P2P_EPARSE, ":1: format \"3\": expected 1 to 2");
+    write_config("format: 2\nseats: 4\n");
+    ck_fails(p2p_swarm_read(&s, path), P2P_EPARSE, ":2: setting \"seats\": unknown");
+    write_config("seats: 4\nformat: 2\n");
+    ck_fails(p2p_swarm_read(&s, path), P2P_EPARSE, ":2: expected \"format\" only once");
+    ck_ok(p2p_swarm_new(&s));
+    ck_fails(p2p_swarm_set(s, "seats", "4"), P2P_EPARSE, "unknown");
+    p2p_swarm_destroy(&s);
+}
+END_TEST
+
 /* The default is 10 without a round limit, and otherwise 1 % of it but at least 1. An explicit value stays. */
 START_TEST(reports_suit_the_rounds_unless_they_are_given)
 {
@@ -454,6 +506,8 @@ swarm_suite(void)
 
     tcase_add_checked_fixture(tc, setup, teardown);
     tcase_add_test(tc, the_sites_of_a_file_wait_two_weeks_for_their_root);
+    tcase_add_loop_test(tc, a_file_means_what_it_meant_to_its_release, 0, sizeof meanings / sizeof *meanings);
+    tcase_add_test(tc, later_formats_and_misplaced_early_names_are_refused);
     tcase_add_test(tc, reports_suit_the_rounds_unless_they_are_given);
     tcase_add_test(tc, the_compressor_suits_the_method_unless_it_is_given);
     tcase_add_test(tc, defaults_and_values);
