@@ -1,6 +1,7 @@
 #!/bin/sh
 # This build reads the configurations, keys and models of all recorded releases. Within its own minor release, it also
-# sends the same handshakes, and it resumes all checkpoints of its own format.
+# sends the same handshakes and resumes exactly. It continues from the model in any other checkpoint.
+# python/tests/test_stored.py has the other formats.
 # See "Compatibility" in CONTRIBUTING.md.
 # `compatibility.sh --record VERSION` writes a folder of releases/. The files of a published release never change.
 # The keys in these folders protect nothing.
@@ -10,7 +11,7 @@ saved=2 rounds=4
 
 # begin NAME ROUNDS FOLDER
 begin() { mkdir "$3" && "$BUILDDIR/recorded_swarm" begin "$1.yaml" "$2" "$3"; }
-resume() { "$BUILDDIR/recorded_swarm" resume "$1.yaml" $rounds "$1"; }
+resume() { "$BUILDDIR/recorded_swarm" resume "$1.yaml" "${2:-$rounds}" "$1"; }
 lines() { sed -n "s/^$1 //p" "$2"; }
 
 # ---- recording
@@ -68,9 +69,11 @@ resumes() {
 
 still_runs() { begin "$1" $rounds "$1.new" >out && is "$(lines report out | tail -n 1)" $rounds "last round"; }
 
-refuses_checkpoint() {
-    ! resume "$1" 2>err && grep 'checkpoint format [0-9]*, but this release reads format [0-9]' err &&
-        diff -r "$folder/$1" "$1"
+# The other release has made the same first steps, so node 0 has saved the model that it has today.
+continues() {
+    begin "$1" $rounds "$1.whole" >unbroken && resume "$1" $saved >resumed && diff -r "$folder/$1" "$1" || return 1
+    lines "iterate $saved" unbroken >expected && lines "solution 0" resumed >found && agree expected found || return 1
+    resume "$1" >resumed && is "$(lines report resumed | head -n 1)" $((saved + 1)) "first round"
 }
 
 reads_keys() {
@@ -88,15 +91,10 @@ warm_starts() {
         "$P2POPT" predict --model warm/model.json table.csv >found && agree predictions.csv found
 }
 
-# format_in FOLDER: the format number of its checkpoints.
-format_in() { cat "$1"/* | od -An -tu1 -j8 -N1 | tr -d ' '; }
-
-format=$(sed -n 's/.*P2PI_CHECKPOINT_VERSION = \([0-9]*\).*/\1/p' "$SRCDIR/src/core/node/state/checkpoint_file.h")
 version=$("$P2POPT" --version | cut -d ' ' -f 2)
 for folder in "$releases"/*; do
     release=${folder##*/}
     cp -R "$folder" "$work" && cd "$work/$release" && chmod -R u+w,go= . || exit 99
-    "$PYTHON" "$SRCDIR/tools/upgrade-0.10" ./*.yaml || exit 99
     for swarm_file in *.yaml; do
         name=${swarm_file%.yaml}
         if [ "${release%.*}" != "${version%.*}" ]; then
@@ -105,8 +103,8 @@ for folder in "$releases"/*; do
             check "$release: $name has the recorded swarm code and handshake" same_handshake "$name"
         fi
         [ -d "$name" ] || continue
-        if [ "$(format_in "$name")" != "$format" ]; then
-            check "$release: the checkpoints of $name are refused, and stay intact" refuses_checkpoint "$name"
+        if [ "${release%.*}" != "${version%.*}" ]; then
+            check "$release: $name continues from its model and round" continues "$name"
         elif [ "$(uname -m)" = x86_64 ]; then # a checkpoint has the arrays as they are in memory
             check "$release: $name resumes to the result of an unbroken run" resumes "$name"
         fi

@@ -4,6 +4,7 @@
  *
  *     handshake   the swarm code, and each field of the first hello
  *     report      the round of each report of node 0
+ *     iterate     round, index and value of each entry of node 0's iterates before the end
  *     solution    rank, index and value of each entry of the last iterates
  */
 #include "core/wire/hello.h"
@@ -59,6 +60,8 @@ print_report(void *user, const p2p_report *report)
     (void)user;
     if (report->rank == 0)
         printf("report %u\n", (unsigned)report->round);
+    for (size_t i = 0; report->rank == 0 && report->end == P2P_END_NONE && i < report->x.dim; i++)
+        printf("iterate %u %zu %.17g\n", (unsigned)report->round, i, p2p_vec_get(report->x, i));
     for (size_t i = 0; report->end != P2P_END_NONE && i < report->x.dim; i++)
         printf("solution %zu %zu %.17g\n", (size_t)report->rank, i, p2p_vec_get(report->x, i));
 }

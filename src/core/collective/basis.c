@@ -131,7 +131,7 @@ p2pi_basis_send(p2pi_comm *comm, p2pi_direction direction)
 {
     p2pi_basis *self = comm->basis;
 
-    if (self->sent || comm->group.round > 0)
+    if (self->sent || (comm->group.round > 0 && !comm->group.starts_anew))
         return P2P_OK;
     self->sent = true;
     P2P_TRY(p2pi_hop_use(&comm->hop, self->transfer, direction));

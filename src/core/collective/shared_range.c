@@ -42,7 +42,7 @@ p2pi_shared_range_apply(p2pi_shared_range *self, p2pi_transfer *transfer)
             self->s *= 2;
             self->doublings = fmax(0, self->doublings - 1);
         }
-    if (starting && self->local && *self->first > self->s)
+    if (starting && (self->local || transfer->group->starts_anew) && *self->first > self->s)
         self->doublings = fmin(P2PI_DOUBLINGS_MAX, ilogb(*self->first / self->s) + 1.0);
     transfer->scale = self->s;
     transfer->doublings = (unsigned)self->doublings;

@@ -7,6 +7,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -137,6 +138,26 @@ START_TEST(spoilt_files_are_refused)
 }
 END_TEST
 
+/* The array ends within a block, which is used in one of the two cases. */
+START_TEST(unused_capacity_takes_no_space)
+{
+    enum { CAPACITY = 100001 };
+    static uint8_t array[CAPACITY], loaded[CAPACITY];
+    p2pi_checkpoint_part part = { "pairs", array, sizeof array };
+    const p2pi_checkpoint file = { .parts = &part, .count = 1 };
+    uint32_t round;
+
+    memset(array + 5000, 7, 1000);
+    array[CAPACITY - 1] = (uint8_t)_i;
+    ck_assert_uint_lt(p2pi_checkpoint_size(&file), 3000);
+    ck_ok(p2pi_checkpoint_save(&file, path, 1));
+    ck_assert_uint_eq(p2pi_checkpoint_extract(path, "pairs", NULL, 0), CAPACITY);
+    part.data = memset(loaded, 1, sizeof loaded);
+    ck_ok(p2pi_checkpoint_load(&file, path, &round));
+    ck_assert(memcmp(loaded, array, CAPACITY) == 0);
+}
+END_TEST
+
 /* The newest file loses its last five bytes. The one before it must still load. */
 START_TEST(the_previous_one_stays)
 {
@@ -146,12 +167,11 @@ START_TEST(the_previous_one_stays)
     save(10);
     save(20);
     overwrite(slurp() - 5);
-    ck_assert_int_eq(p2pi_checkpoint_look(&ours, path, &round), P2P_EPARSE);
+    ck_assert_int_eq(p2pi_checkpoint_load(&ours, path, &round), P2P_EPARSE);
     snprintf(expected, sizeof expected, "%s: offset %zu: the file ends here", path, p2pi_checkpoint_size(&ours) - 5);
     ck_assert_msg(strncmp(p2p_last_error(), expected, strlen(expected)) == 0, "%s", p2p_last_error());
-    ck_ok(p2pi_checkpoint_look(&ours, previous, &round));
-    ck_assert_uint_eq(round, 10);
     ck_ok(p2pi_checkpoint_load(&ours, previous, &round));
+    ck_assert_uint_eq(round, 10);
     expect(10);
     unlink(path);
     ck_assert_int_eq(p2pi_checkpoint_load(&ours, path, &round), P2P_EIO);
@@ -220,6 +240,7 @@ checkpoint_suite(void)
     tcase_add_test(tc, the_newest_is_loaded);
     tcase_add_test(tc, parts_may_stand_in_another_order);
     tcase_add_test(tc, spoilt_files_are_refused);
+    tcase_add_loop_test(tc, unused_capacity_takes_no_space, 0, 2);
     tcase_add_test(tc, the_previous_one_stays);
     tcase_add_test(tc, files_of_other_runs_are_refused);
     tcase_add_test(tc, a_full_disk_keeps_the_old_files);

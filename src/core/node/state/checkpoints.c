@@ -33,8 +33,9 @@ struct p2pi_checkpoints {
     uint64_t failures;    /* consecutive failures to write */
     double written_at;    /* NaN: never */
     char *path[FILES];
-    uint32_t found[FILES]; /* round of each file at the start; 0: not usable */
-    bool has_digest;       /* p2pi_checkpoints_bind was called, so each file has the digest of the rows */
+    uint32_t found[FILES];          /* round of each file at the start; 0: not usable */
+    uint32_t foreign_format[FILES]; /* 0: this release has written the file */
+    bool has_digest;                /* p2pi_checkpoints_bind was called, so each file has the digest of the rows */
     p2pi_rows_digest digest;
     p2pi_checkpoint file;
     p2pi_checkpoint_part *parts; /* of the file; the names are owned */
@@ -67,13 +68,15 @@ static p2p_status
 find_files(p2pi_checkpoints *self, const p2p_node_config *config)
 {
     for (size_t i = 0; i < FILES; i++) {
-        uint32_t round;
-        const p2p_status st = p2pi_checkpoint_look(&self->file, self->path[i], &round);
+        p2pi_stored_checkpoint stored;
+        const p2p_status st = p2pi_checkpoint_read(&self->file, self->path[i], &stored);
 
+        free(stored.bytes);
+        self->foreign_format[i] = stored.is_foreign ? stored.format : 0;
         if (st == P2P_EREFUSED || st == P2P_ENOMEM)
             return st;
         if (st == P2P_OK)
-            self->found[i] = round;
+            self->found[i] = stored.round;
         else if (st == P2P_EPARSE)
             p2pi_node_log(self->node, P2P_LOG_WARNING, "%s", p2p_last_error());
     }
@@ -437,6 +440,41 @@ p2pi_checkpoints_load(p2pi_checkpoints *self, uint32_t round)
         if (self->found[i] > round)
             unlink(self->path[i]);
     return P2P_OK;
+}
+
+uint32_t
+p2pi_checkpoints_newest_foreign(const p2pi_checkpoints *self)
+{
+    uint32_t newest = 0;
+
+    for (size_t i = 0; self != NULL && i < FILES; i++)
+        if (self->foreign_format[i] > 0 && self->found[i] > newest)
+            newest = self->found[i];
+    return newest;
+}
+
+uint32_t
+p2pi_checkpoints_foreign_format(const p2pi_checkpoints *self, uint32_t round)
+{
+    size_t which;
+
+    return self != NULL && round > 0 && find_round(self, round, &which) == P2P_OK ? self->foreign_format[which] : 0;
+}
+
+p2p_status
+p2pi_checkpoints_read(const p2pi_checkpoints *self, uint32_t round, p2pi_stored_checkpoint *out)
+{
+    size_t which;
+
+    *out = (p2pi_stored_checkpoint){ 0 };
+    P2P_TRY(find_round(self, round, &which));
+    return p2pi_checkpoint_read(&self->file, self->path[which], out);
+}
+
+void
+p2pi_checkpoints_continue(p2pi_checkpoints *self, uint32_t round)
+{
+    self->last = round;
 }
 
 bool

@@ -12,6 +12,7 @@
 #define P2PI_CHECKPOINTS_H
 
 #include "core/node/common/node_state.h"
+#include "core/node/state/checkpoint_file.h"
 
 typedef struct p2pi_checkpoints p2pi_checkpoints;
 
@@ -75,6 +76,14 @@ size_t p2pi_checkpoints_measure(const p2pi_checkpoints *self, uint32_t round, co
 size_t p2pi_checkpoints_extract(const p2pi_checkpoints *self, const char *name, void *out, size_t capacity);
 /** Read the arrays from the checkpoint of a round. P2P_EIO: there is none. */
 p2p_status p2pi_checkpoints_load(p2pi_checkpoints *self, uint32_t round);
+/** Returns the round of the newest checkpoint that another release has written, or 0. self may be NULL. */
+uint32_t p2pi_checkpoints_newest_foreign(const p2pi_checkpoints *self);
+/** Returns the format of the checkpoint of a round if another release has written it, and otherwise 0. */
+uint32_t p2pi_checkpoints_foreign_format(const p2pi_checkpoints *self, uint32_t round);
+/** As p2pi_checkpoint_read, for the checkpoint of a round. */
+p2p_status p2pi_checkpoints_read(const p2pi_checkpoints *self, uint32_t round, p2pi_stored_checkpoint *out);
+/** The run continues from this round without p2pi_checkpoints_load, so it has nothing new to save there. */
+void p2pi_checkpoints_continue(p2pi_checkpoints *self, uint32_t round);
 /** Returns true if the loaded checkpoint was written while the edge to this neighbour was down. */
 bool p2pi_checkpoints_lacks(const p2pi_checkpoints *self, size_t i);
 /** Returns true if it was written while that edge was on standby. */

@@ -1,6 +1,6 @@
 /*
  * The file from which a node restarts in continuous mode. It contains no round number, preconditioner or dual vector,
- * so it remains valid however old it is.
+ * so it fits the swarm after any absence, and any later release, as long as the settings are the same.
  *
  *   header        "p2pstate", version (4 bytes), name (8), time (8), members (8)
  *   start values  for each phase, a count (1) and that many doubles

@@ -1,4 +1,5 @@
 # A p2popt swarm configuration. p2popt-swarm(5) explains these settings and lists the defaults of the others.
+format: 2
 topology: "path"
 method: "cold"
 search: 0
@@ -10,11 +11,11 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "hg$5+oZWb#p5!DGCziX<Tv[!Aex.M@o{myyjmcVi"
-    signing-key: "(XAT&rJG=^pr8Jh>vgtkW::ODeCi#ck6)H.cA)fq"
+    key: "oKldZ4A4=DM^%=m6yrcKr&DJ0mli%U=:XZz8qxxQ"
+    signing-key: ")GKHeZo6>z&W0E(SJ?U?87!1)?P7<Nh.6%T4h}1Z"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "Dmy5)p6L9HI]YRe7]8T0UfB0jhZhB!9z/(H-hhR%"
-    signing-key: "H4YwQw7Mn#Ov/-qQ+DycDPBzsa-PQF:nW%D/=vwl"
+    key: "*d?5t-99yLZ9#yab>2NurhtpVls&R#-Kj($m=zPv"
+    signing-key: "?1BKNYQueVd2cKezzpVYoFpM)rB89?Q-3?n81h<%"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "yVZyia3hTi7ABb0q)L4}g0p]8sCX{djm<{-kMHAY"
-    signing-key: "e/t<.J&.7pdQas:>6C@DZB$&c)*u.qSCXoyg)]q:"
+    key: ")anPgs#beJ!8&yjgr1g*Wz9>WN+9/?N?+]6(zLy3"
+    signing-key: "uURm/Swppf3dxv(2(u{r/Tw)D?+Hg[1gFyN?9w%^"

@@ -1,4 +1,5 @@
 # A p2popt swarm configuration. p2popt-swarm(5) explains these settings and lists the defaults of the others.
+format: 2
 topology: "star"
 method: "ef21"
 search: 0
@@ -12,8 +13,8 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "lp^s@zB7hd[Q!0R3({)8OhX9kMsRErd%>T.peLBa"
-    signing-key: "Mw6v.dqYoIW1a^d8v}6eCdssgB{N[Fp!76D%96sl"
+    key: "8ngpH?rFb$n59At[ShCzRgzqS+<Hy#D/8cZHKF5S"
+    signing-key: "BmG>lvBL-37&B%va)AgZ0akgv8I!T?KvQ8HB}1ye"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "*j0RKms8kJ8+T*CQKDjmlc/+</?p?w^Q2b=SEDBn"
-    signing-key: "wTR}NhJVp]ZqAc(Ua%lhHkDUK^]F*kpnol<6uJ[&"
+    key: "cutbea:@&WU2/WjN]765bYjITsY*O^gP[3xWCS}Z"
+    signing-key: "mhsnXQ%1XC?*NClWZOwKY#@2tJl>f3n).51ND@k7"

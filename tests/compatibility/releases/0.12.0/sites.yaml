@@ -1,7 +1,7 @@
 # A p2popt swarm configuration. p2popt-swarm(5) explains these settings and lists the defaults of the others.
-topology: "ring"
-method: "acold"
-compressor: "qinf"
+format: 2
+topology: "complete"
+method: "gossip-lbfgs"
 problem: "logistic"
 data: "csv:label=ill,na=auto,missing=drop,scale=standard:table.csv"
 shard: "own"
@@ -19,11 +19,11 @@ columns: |2
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "VL}i2+?Zx>xyy8D>vMnq+X*^Z:?7[yiL/<xXftim"
-    signing-key: "8OM1[Uw*!@GF!/v&{0!7Fy^nLYQ4OZM!4/26/@/D"
+    key: "lPmJaifrMX+C/H^{r]q+t0HsTArQX!FPWly3O4P["
+    signing-key: "Ic$YH8dHehV=OQ^Qf8QSLcXQ&uxX$UUY9bKW]/m&"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "IJF2Ntv)cZQByOH[P=2I*g9N/<?GC90*OVLGZ*{b"
-    signing-key: "wc6+6r]H$-4h^U(49=wB+%:SGw2&pzfSHO#=m+/$"
+    key: "i#[[L7KB-IP$0l1q[?DP+C10l[4n&gP8IT4=6a=6"
+    signing-key: "qC<LLBcXA)rePLv!@r8xx^a?>Q+0TnFT(g2-mN3Q"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "kXz^3?g)+faK8!:6y>dpc>kO%0$S&LP+2{sJt(ZA"
-    signing-key: "GO?}[7H%(/v!I6>PWLWz4(TKKa+Mi44I3^XbCl%H"
+    key: "dhcg<0>xY%M-*54w}?aiEW?zNUnzu#mdUY>m:x)t"
+    signing-key: "nxs%d{b4OLX?)zpQa{!13/qQHV{>CLq1/wbS8OL$"

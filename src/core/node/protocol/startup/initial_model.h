@@ -11,7 +11,9 @@
 /** Returns true for a consensus method. It averages the x_0 of the nodes, so each node keeps its own. */
 bool p2pi_initial_model_is_own(const p2pi_machine *self);
 
-/** Store the local initial point. A saved continuous-mode model takes precedence over all other sources. */
+/** Store the model of this node's checkpoint of a round as the local initial point. */
+p2p_status p2pi_initial_model_take_saved(p2pi_machine *self, uint32_t round);
+/** Store the local initial point. The model of continuous mode or of another release's checkpoint takes precedence. */
 p2p_status p2pi_initial_model_store(p2pi_machine *self);
 /** Complete the numbers of phase 0. If x_0 may differ between the nodes, store it and add its digest. */
 p2p_status p2pi_initial_model_add_digest(p2pi_machine *self, p2pi_numbers *own);
