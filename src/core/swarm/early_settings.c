@@ -125,7 +125,9 @@ complete(p2p_swarm *swarm, const char *setting, void (*complete_text)(char out[P
     const p2p_status st = p2p_swarm_set(swarm, setting, text);
 
     *line = written_in;
-    return st == P2P_OK ? P2P_OK : p2pi_swarm_blame(swarm, setting, st);
+    if (st != P2P_OK)
+        return p2pi_swarm_blame(swarm, setting, st);
+    return P2P_OK;
 }
 
 p2p_status
