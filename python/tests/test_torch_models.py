@@ -167,12 +167,15 @@ def test_a_checkpoint_resumes_with_another_order_but_not_with_other_names():
 
 
 def test_a_checkpoint_of_release_0_11_resumes():
-    """The file has the checkpoints of train_heads(swarm, ORDERS[0], 10), and its models after 22 steps."""
+    """The file has the checkpoints of train_heads(swarm, ORDERS[0], 10), and its models after 22 steps.
+
+    The method starts anew, which may cost one step of 0.1. The heads differ by far more, if their order is mistaken.
+    """
     old = torch.load(Path(__file__).parent / "checkpoints/optimizer-0.11.0.pt")
     later = p2popt.simulate(2).run(lambda swarm, rank: train_heads(swarm, ORDERS[0], 5, old["saved"][rank])[1])
     for values in p2popt.simulate(2).run(lambda swarm, rank: train_heads(swarm, ORDERS[0], 7, later[rank])[0]):
         for name, value in values.items():
-            np.testing.assert_allclose(value, old["whole"][name], atol=1e-3, err_msg=name)
+            np.testing.assert_allclose(value, old["whole"][name], atol=0.1, err_msg=name)
 
 
 # ---- buffers
