@@ -3,10 +3,10 @@
 from typing import Any, Collection
 
 import torch
-from torch.ao.quantization import FakeQuantizeBase, ObserverBase
 
 from .._library import lib
 from ..errors import NotSupported
+from ._mistakes import is_instance
 from ._state import State
 from ._vector import assign
 
@@ -32,7 +32,10 @@ def _has_layer(module: Any, buffer: torch.Tensor) -> bool:
     Quantisers resize theirs in the first forward pass, so a node that returns would have other layers than the swarm.
     """
     has_mean = buffer.is_floating_point() or (buffer.numel() == 1 and buffer.dtype in (torch.int32, torch.int64))
-    return has_mean and buffer.numel() > 0 and not isinstance(module, (FakeQuantizeBase, ObserverBase))
+    quantises = any(
+        is_instance(module, "torch.ao.quantization", name) for name in ("FakeQuantizeBase", "ObserverBase")
+    )
+    return has_mean and buffer.numel() > 0 and not quantises
 
 
 class Buffers:

@@ -33,7 +33,7 @@ def check_buffers(buffers: str) -> None:
         raise InvalidArgument(f"buffers={buffers!r}: expected 'mean' or 'local'")
 
 
-def _is_instance(value: object, module: str, name: str) -> bool:
+def is_instance(value: object, module: str, name: str) -> bool:
     """Like isinstance, but without importing the module: if it is not loaded, the class has no instances."""
     return isinstance(value, getattr(sys.modules.get(module), name, ()))
 
@@ -41,9 +41,9 @@ def _is_instance(value: object, module: str, name: str) -> bool:
 def check_model(model: torch.nn.Module) -> None:
     """Reject sharded, replicated and lazy models, because a node needs sole ownership of complete parameters."""
     check_type(model, torch.nn.Module)
-    sharded = [n for n, p in model.named_parameters() if _is_instance(p, "torch.distributed.tensor", "DTensor")]
+    sharded = [n for n, p in model.named_parameters() if is_instance(p, "torch.distributed.tensor", "DTensor")]
     for name, module in model.named_modules(prefix="model"):
-        if _is_instance(module, "torch.distributed.fsdp", "FullyShardedDataParallel"):
+        if is_instance(module, "torch.distributed.fsdp", "FullyShardedDataParallel"):
             sharded.append(name)
         if isinstance(module, DistributedDataParallel):
             raise NotSupported(f"{name} is a DistributedDataParallel, whose replicas would drift apart: {_SITE}")
