@@ -43,6 +43,10 @@ script() {
         prints "^2 of 2 solved" env P2POPT_LIBRARY=.libs/libp2popt.so PYTHONPATH="$SRCDIR/python:python" \
             "$PYTHON" -B "$bench/problems/public_vis.py" . josephy td-grid
         ;;
+    predict_speed)
+        prints "missing values . $number" env ROWS=500 P2POPT_LIBRARY=.libs/libp2popt.so PYTHONPATH="$SRCDIR/python:python" \
+            "$PYTHON" "$bench/kernels/predict_speed.py"
+        ;;
     read_speed) prints "^sparse.svm .* scikit-learn $number" env ROWS=100 "$PYTHON" "$bench/kernels/read_speed.py" "$P2POPT" ;;
     regressions)
         prints "^long-vector +CPU seconds( +$number){3}" without_goal \
@@ -63,7 +67,7 @@ script() {
 }
 
 parts=$(sed -n "s/^\(usual\|others\)='\(.*\)'\$/\2/p" "$bench/harness/run-bench.sh")
-scripts='battery footprint loop_gain nist plan-on-a-link public_vis read_speed regressions sparse train-digits wan'
+scripts='battery footprint loop_gain nist plan-on-a-link predict_speed public_vis read_speed regressions sparse train-digits wan'
 [ $# -gt 0 ] || set -- $parts $scripts
 for name; do
     case $name in

@@ -93,7 +93,8 @@ add_row(void *user, const p2pi_record *row)
     self->labels[j] = row->label;
     add_value(self, 0, row->label);
     self->entries += self->counts[j] = (uint32_t)add_features(self, row);
-    stir_row(&self->digest, row);
+    if (!self->table.for_schema) /* only the rows of a training are compared between nodes */
+        stir_row(&self->digest, row);
     return p2pi_scan_is_table(self) ? P2P_OK : p2pi_column_sums_add(&self->sums, row);
 }
 

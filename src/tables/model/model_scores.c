@@ -97,8 +97,7 @@ apply_layer(const p2p_array *layer, const p2pi_rows *rows, p2pi_pick block, doub
     double column[P2PI_BLOCK];
 
     for (size_t j = 0; j < block.count; j++)
-        for (size_t k = 0; k < outputs; k++)
-            z[j * outputs + k] = b[k];
+        memcpy(z + j * outputs, b, outputs * sizeof *b);
     if (rows->columns == NULL && outputs > 1) {
         p2pi_dense_multiply(P2P_F64, block.count, outputs, inputs,
                             (p2pi_dense_factor){ rows->values + block.first * inputs, inputs, false },
@@ -115,10 +114,12 @@ apply_layer(const p2p_array *layer, const p2pi_rows *rows, p2pi_pick block, doub
 static void
 activate(p2p_model_kind kind, size_t count, const double *z, double *hidden)
 {
-    for (size_t i = 0; i < count && kind == P2P_MODEL_TANH; i++)
-        hidden[i] = tanh(z[i]);
-    for (size_t i = 0; i < count && kind != P2P_MODEL_TANH; i++)
-        hidden[i] = z[i] > 0 ? z[i] : 0;
+    if (kind == P2P_MODEL_TANH)
+        for (size_t i = 0; i < count; i++)
+            hidden[i] = tanh(z[i]);
+    else /* max(z, 0) without a branch, which would be mispredicted half of the time */
+        for (size_t i = 0; i < count; i++)
+            hidden[i] = 0.5 * z[i] + 0.5 * fabs(z[i]);
 }
 
 /* z becomes the scores of a block of rows. */
