@@ -131,3 +131,14 @@ def test_a_value_that_comes_with_its_gradient_is_not_computed_again():
     result = p2popt.minimize([pair, pair], np.zeros(weights.size), jac=True)
     assert result.success and result.nit > 20
     assert result.nfev < 1.3 * result.njev
+
+
+def test_floats_need_no_hand_over_for_a_small_entry(caplog):
+    """One entry is a thousandth of the others, so floats give it only three or four digits."""
+    random = np.random.default_rng(0)
+    optimum = np.r_[1e-3, 1 + random.random(19)]
+    sites = [lambda x, a=a: a.T @ (a @ (x - optimum)) for a in random.normal(size=(4, 30, 20))]
+    with caplog.at_level("INFO", "p2popt"):
+        result = p2popt.minimize(None, np.zeros(20), jac=sites, dtype="f32")
+    assert result.success and "the rounds begin" in caplog.text and "takes over" not in caplog.text
+    assert_allclose(result.x, optimum, rtol=1e-2, atol=0)

@@ -24,7 +24,10 @@ enum { RAY_GROWTH = 4 };
 static const double GROWTH_MAX = 1e10;
 /* Scaled columns have curvatures near 1. A way of so many slopes may have followed noise along collinear ones. */
 enum { DRIFT_MAX = 32 };
-/* After the curvature was measured, b must pass within so many trips, and within this share of the extent. */
+/*
+ * After the curvature was measured, b must pass within so many trips, and within this share of the extent or, in
+ * floats, about the length of a probe.
+ */
 enum { TESTED_TRIPS = 8 };
 static const double NEAR_SHARE = 1e-5;
 /* The test of a large problem beats the goals of the checks by this margin. */
@@ -178,13 +181,21 @@ pass_if_below(p2pi_lbfgs_verdict *self, p2pi_lbfgs_result result, double normwis
         self->result = result;
 }
 
+/*
+ * Rounding errors can keep the relative error of a small entry above the goal. As in the checks, the automatic
+ * tolerance then settles for half of its digits, provided that the vector as a whole has all of them.
+ * Test: test_floats_need_no_hand_over_for_a_small_entry.
+ */
 static void
 test_matrix(p2pi_lbfgs_verdict *self, gradient_errors e)
 {
     const p2pi_test_measures m = p2pi_final_test_error(self->test, e.quantisation + e.rounding);
+    const double goal = p2pi_newton_goal(self->problem);
+    const bool settles =
+        e.is_floor && isnan(self->tolerance) && m.distance <= goal * share_without_offset(self, goal);
     const p2pi_lbfgs_result result = { .measure = P2P_MEASURE_ERROR_IN_X,
                                        .optimality = m.optimality,
-                                       .goal = p2pi_newton_goal(self->problem) };
+                                       .goal = settles ? p2pi_clip(m.optimality, goal, sqrt(goal)) : goal };
 
     pass_if_below(self, result, m.distance, 1, e.is_floor);
 }
@@ -214,7 +225,7 @@ static void
 apply_test(p2pi_lbfgs_verdict *self, gradient_errors e)
 {
     const p2pi_verdict_progress *p = self->progress;
-    const double near = NEAR_SHARE * p2pi_model_extent(self->model);
+    const double near = fmax(NEAR_SHARE, sqrt(epsilon_of(self))) * p2pi_model_extent(self->model);
 
     if (!p->has_fallen || p->growth > RAY_GROWTH || p->moved > near)
         return;
