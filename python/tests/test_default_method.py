@@ -1,5 +1,7 @@
 """gossip-lbfgs on user-defined problems: its steps, its final test, and the loops that drive it."""
 
+import warnings
+
 import numpy as np
 import pytest
 from numpy.testing import assert_allclose
@@ -142,3 +144,24 @@ def test_floats_need_no_hand_over_for_a_small_entry(caplog):
         result = p2popt.minimize(None, np.zeros(20), jac=sites, dtype="f32")
     assert result.success and "the rounds begin" in caplog.text and "takes over" not in caplog.text
     assert_allclose(result.x, optimum, rtol=1e-2, atol=0)
+
+
+@pytest.mark.parametrize("method, seed", [("auto", 4), ("acold", 11)])
+def test_no_cycle_drifts_uphill_from_a_minimum(method, seed):
+    """Floats hide the slope of the tiny entry, so acold keeps overshooting. The run may fail, but must stay near f*."""
+    optimum = np.array([0.084, 0.046, 0.046, 1.86, 1.1, 2e-5, 1.03, 1.89])
+    units = np.where(optimum < 1, optimum, 1)
+    weights = np.array([0.014, 3e-4, 2.6e-3, 1.86, 0.14, 2.5e-10, 3.3, 5.4])
+    random = np.random.default_rng(seed)
+    pull, start = random.normal(size=8), optimum + 0.1 * units * random.uniform(-1, 1, 8)
+
+    def pair(x, sign):
+        t = (x - optimum) / units
+        return weights @ (np.exp(-t) + t) + sign * pull @ (x - optimum), sign * pull - weights * np.expm1(-t) / units
+
+    sites = [lambda x, sign=sign: pair(x, sign) for sign in (1, 0, -1)]
+    bounds = [(lower, None) for lower in optimum - 0.99 * units]
+    with warnings.catch_warnings():
+        warnings.simplefilter("ignore")
+        result = p2popt.minimize(sites, start, jac=True, dtype="f32", bounds=bounds, rounds=1200, method=method)
+    assert pair(result.x, 0)[0] <= 1.01 * pair(start, 0)[0]

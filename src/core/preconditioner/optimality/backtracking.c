@@ -29,10 +29,13 @@ simpson_upper_estimate(const double slopes[P2PI_LINE_PROBES], double at_end)
 /*
  * An increase within the rounding error of f is accepted. That error is the relative precision times the magnitude of
  * the terms of f, which is taken at the origin because huge values at a bad point would excuse any increase.
+ *
+ * Cycles that overshoot shorten the scales, which inflates that magnitude, and the origins could then drift far uphill.
+ * No increase may therefore exceed half of the digits of *range. Test: test_no_cycle_drifts_uphill_from_a_minimum.
  */
 bool
 p2pi_descends(const p2p_problem *problem, const p2pi_precond *precond, const p2pi_curvature_head *measured,
-              p2p_view x, p2p_view sum, double weight)
+              p2p_view x, p2p_view sum, double weight, double *range)
 {
     /* size = |c / t| + |t g| for the scales t, and its square has the units of f. */
     double terms = precond->head->size * precond->head->size;
@@ -48,7 +51,10 @@ p2pi_descends(const p2p_problem *problem, const p2pi_precond *precond, const p2p
         penalty += p2pi_limits_of(problem, k).l1 * (fabs(x_k) - fabs(c_k));
         terms += fabs(precond->gradient[k] * c_k);
     }
-    return simpson_upper_estimate(measured->slopes, slope) / weight + penalty <= measured->precision * terms;
+    const double rise = simpson_upper_estimate(measured->slopes, slope) / weight + penalty;
+
+    *range = (*range > 0 ? *range : terms) + fmax(-rise, 0);
+    return rise <= fmin(measured->precision * terms, sqrt(measured->precision) * *range);
 }
 
 /* Returns g'(x - c), with the mean gradient g at c. */

@@ -19,9 +19,10 @@
  *
  * @param measured holds the slopes along the line, summed over the nodes.
  * @param sum the sum of the gradients at x, over nodes whose total weight is `weight`.
+ * @param range 0 at first. The calls keep in it the first magnitude of f, plus all decreases since.
  */
 bool p2pi_descends(const p2p_problem *problem, const p2pi_precond *precond, const p2pi_curvature_head *measured,
-                   p2p_view x, p2p_view sum, double weight);
+                   p2p_view x, p2p_view sum, double weight, double *range);
 /** Returns f(c) - f(x) for the origin c, as predicted by the gradient there. */
 double p2pi_linear_gain(const p2p_problem *problem, const p2pi_precond *precond, p2p_view x);
 /**
