@@ -149,7 +149,7 @@ def reference(loop, every):
 
 
 @pytest.mark.parametrize("loop", [Plain, *Plain.__subclasses__()])
-def test_loop(loop, every=3):
+def test_loop(loop, every=np.int64(3)):
     def node(swarm):
         model = loop().model(swarm.rank)
         optimizer = Optimizer(loop().optimizer(model), model, swarm, every=every)

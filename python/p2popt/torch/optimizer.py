@@ -1,5 +1,6 @@
 """The optimizer for local steps and gossip."""
 
+import numbers
 import operator
 import sys
 from typing import Any, Callable, Literal, Sequence
@@ -26,6 +27,8 @@ def _forwarded(name: str) -> property:
 
 def _schedule(swarm: Swarm, every: int | str | None) -> tuple[Swarm, int | None]:
     """Return the swarm and the steps per round, which are None for the default or if `round_duration` applies."""
+    if isinstance(every, numbers.Integral):
+        every = int(every)
     if isinstance(every, str) and every[-1:].isalpha():
         swarm = swarm.replace(round_duration=every)
     elif every is not None and not (isinstance(every, int) and every >= 1):
