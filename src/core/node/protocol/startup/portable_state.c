@@ -34,9 +34,10 @@ p2pi_portable_state_list(p2pi_machine *self, p2pi_checkpoints *list, bool is_loa
     const p2pi_span release = has_state ? p2pi_checkpoint_release() : p2pi_span_of("none");
     const p2p_view x = p2pi_engine_iterate(self->engine);
 
-    self->problem_label = label_of(self->provider->problem);
-    p2pi_checkpoints_add(list, P2PI_RELEASE_PART, is_load ? NULL : (void *)release.at, release.len);
-    p2pi_checkpoints_add(list, problem_name, is_load ? NULL : self->problem_label.s, strlen(self->problem_label.s));
+    snprintf(self->labels.release.s, sizeof self->labels.release.s, "%.*s", (int)release.len, release.at);
+    self->labels.problem = label_of(self->provider->problem);
+    p2pi_checkpoints_add(list, P2PI_RELEASE_PART, is_load ? NULL : self->labels.release.s, release.len);
+    p2pi_checkpoints_add(list, problem_name, is_load ? NULL : self->labels.problem.s, strlen(self->labels.problem.s));
     p2pi_checkpoints_add(list, model_name, is_load ? NULL : (void *)x.data, x.dim * p2p_dtype_size(x.type));
 }
 
