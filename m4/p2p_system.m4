@@ -25,7 +25,6 @@ AC_DEFUN([P2P_REPLACEABLE_FEATURES], [
   P2P_CHECK_FEATURE([linux_madvise], [sys/mman.h], [return madvise(0, 0, MADV_HUGEPAGE | MADV_DONTNEED);])
   P2P_CHECK_FEATURE([malloc_trim], [malloc.h], [(void)malloc_trim; return mallopt(M_TRIM_THRESHOLD, 0);])
   P2P_CHECK_FEATURE([memfd_create], [sys/mman.h], [return memfd_create("", MFD_CLOEXEC);])
-  P2P_CHECK_FEATURE([ofd_locks], [fcntl.h], [return F_OFD_SETLK;])
   P2P_CHECK_FEATURE([pipe2], [unistd.h], [(void)pipe2; return pipe2((int[2]){ 0 }, 0);])
   P2P_CHECK_FEATURE([prctl], [sys/prctl.h], [return prctl(PR_SET_PDEATHSIG | PR_SET_DUMPABLE, 0);])
   P2P_CHECK_FEATURE([sched_getaffinity], [sched.h],

@@ -29,7 +29,8 @@ typedef struct p2p_model p2p_model;
 P2P_API p2p_status p2p_model_new(p2p_model **out, const p2p_problem *problem, const double *x);
 /**
  * Save a model as JSON. If `path` is NAME.json, the weights of a neural network or a very large model go into
- * NAME.npz. Each file is replaced atomically, so several processes may write to the same path.
+ * NAME.npz. After a failure or a kill, p2p_model_read finds either the earlier model or the new one, and several
+ * processes may write to the same path. A replaced file keeps its mode.
  *
  * @return P2P_OK; P2P_EIO; P2P_ENOMEM.
  */

@@ -1,6 +1,7 @@
 """Compares methods with equal tuning budgets and statistical tests; see p2popt-lab-compare(1)."""
 
 import dataclasses
+import io
 import logging
 import math
 import numbers
@@ -14,6 +15,7 @@ from numpy.typing import ArrayLike
 from ._arguments import check_arguments
 from ._library import ffi, lib, text
 from ._measure import FIELDS, Measure, Trial
+from ._saving import save_files
 from ._study import CONTROL, PROBLEM_SETTINGS, Contestant, Study, settings_of_seed, step_grid
 from .errors import InvalidArgument, check
 from .solving import for_table, node_count
@@ -23,6 +25,7 @@ if TYPE_CHECKING:
 
 Entry = str | type | Mapping[str, Any]
 
+_TABLE_FILES = {"table.tex": "latex", "table.md": "markdown"}
 _FORMATS = {
     "text": lib.P2P_COMPARISON_TEXT,
     "markdown": lib.P2P_COMPARISON_MARKDOWN,
@@ -176,16 +179,26 @@ class Comparison:
         The folder is created if necessary. The plots require matplotlib.
         """
         Path(folder).mkdir(parents=True, exist_ok=True)
-        Path(folder, "table.tex").write_text(self.table("latex"))
-        Path(folder, "table.md").write_text(self.table("markdown"))
+        tables = {Path(folder, name): self.table(kind).encode() for name, kind in _TABLE_FILES.items()}
+        try:
+            pictures = {Path(folder, name): content for name, content in self._pictures().items()}
+        except ImportError:
+            save_files(tables)
+            raise
+        save_files(tables | pictures)
+
+    def _pictures(self) -> dict[str, bytes]:
         from matplotlib import pyplot
 
+        pictures = {}
         with pyplot.rc_context({"pdf.fonttype": 42}):  # publishers reject the default Type 3 fonts
             for name, x in ("cost", None), ("rounds", "round"):
                 figure = self.plot(x).figure
-                figure.savefig(Path(folder, f"{name}.pdf"))
-                figure.savefig(Path(folder, f"{name}.svg"))
+                for kind in "pdf", "svg":
+                    figure.savefig(picture := io.BytesIO(), format=kind)
+                    pictures[f"{name}.{kind}"] = picture.getvalue()
                 pyplot.close(figure)
+        return pictures
 
 
 def _log_notices(standings: dict[str, ComparisonRow]) -> None:

@@ -17,6 +17,7 @@ from ._data import column_names, data_set
 from ._frame import encode
 from ._library import ffi, lib, pointer, text
 from ._waiting import stoppable
+from ._saving import save_files
 from .coefficients import CoefficientTable, Term
 from .errors import InvalidArgument, NotSupported, check, new
 
@@ -156,11 +157,14 @@ class Model:
         return _copy(result.scores, result.rows, result.score_count)
 
     def save(self, path: str | os.PathLike) -> None:
-        """Write the model to `path` (NAME.json), and a neural network's weights to NAME.npz. May raise OSError."""
+        """Write the model to `path` (NAME.json), and a neural network's weights to NAME.npz.
+
+        After an OSError or a kill, `load_model` finds the earlier model or the new one, never a mixture.
+        """
         if self._document is None:
             check(lib.p2p_model_write(self._handle, os.fsencode(path)))
         else:
-            Path(path).write_bytes(self._document)
+            save_files({path: self._document})
 
     def to_sklearn(self) -> Any:
         """Return a fitted sklearn.pipeline.Pipeline that makes the same predictions, and does not need p2popt.

@@ -42,6 +42,11 @@ dist_check_SCRIPTS += %D%/process_faults.sh
 TESTS += %D%/process_faults.sh
 EXTRA_DIST += %D%/process_faults.py
 
+dist_check_SCRIPTS += %D%/interrupted_saves.sh
+TESTS += %D%/interrupted_saves.sh
+EXTRA_DIST += %D%/interrupted_saves.py %D%/fault_at_call.c
+%D%/interrupted_saves.log: $(python_DATA)
+
 # Drawn schedules of faults for several methods, and faults of full length: minutes.
 .PHONY: check-faults
 check-faults: check_faults$(EXEEXT) check_endurance$(EXEEXT) p2popt$(EXEEXT)

@@ -182,7 +182,9 @@ check_model(const scenario *self, const site *s)
     node_model_choose(&outcome, &s->model);
     if (outcome.x.data == NULL)
         return p2p_fail(P2P_EPROTO, "it has done a round, and has no model");
-    if ((st = node_model_write(&outcome, s->folder)) != P2P_OK)
+    p2p_save save = { 0 };
+
+    if ((st = p2p_save_finish(&save, node_model_save(&outcome, &save, s->folder))) != P2P_OK)
         return st;
     for (size_t i = 0; i < self->cluster.count; i++)
         tables[i] = &self->tables[i];

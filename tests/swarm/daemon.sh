@@ -108,9 +108,9 @@ occupied() {
     run_pair short.yaml --output occupied
     is "$status" 1 status || return 1
     said 0.err "occupied/node-0.npy: cannot be written" || return 1
-    test -s occupied/node-0.jsonl
+    is "$(ls -A occupied)" node-0.npy files
 }
-check "nor does the solution cost the progress file" occupied
+check "if the solution cannot be written, no other file is" occupied
 
 # Node 1 may write only one block per file, so no checkpoint fits. Nor does the model, which gives status 1.
 # The log is a pipe, because the notices of a slow start would fill its block.

@@ -37,6 +37,16 @@ two_runs() {
 }
 check "a second run in a folder is refused before it reads data, and the first is complete" two_runs
 
+# NFS passes a write lock on a regular file to its server, but keeps a lock on a directory to itself.
+lock_for_nfs() {
+    start $run --data endless.csv --output shared
+    wait_for 60 test -f shared/.p2popt-lock || return 1
+    wait_for 60 grep -E "POSIX +ADVISORY +WRITE +$pid [0-9a-f:]+:$(stat -c %i shared/.p2popt-lock) " /proc/locks || return 1
+    kill -9 $pid && ends $pid 60 || return 1
+    "$P2POPT" $run --data sample:heart --transport sim --output shared && test ! -e shared/.p2popt-lock
+}
+check "the lock is a write lock on a file, and that of a killed run is no obstacle" lock_for_nfs
+
 two_nodes() {
     start $node0 --output both --checkpoint both
     first=$pid
@@ -46,7 +56,7 @@ two_nodes() {
 }
 check "nodes share a folder if their ranks differ" two_nodes
 check "a node with a key cannot write a core dump" grep 'core file size  *0  *0 ' /proc/$pid/limits
-reading_nodes() { stops INT $first 130 && stops TERM $pid 143 && is "$(ls both)" "" files; }
+reading_nodes() { stops INT $first 130 && stops TERM $pid 143 && is "$(ls -A both)" "" files; }
 check "a signal ends a node that reads its data, and no file stays" reading_nodes
 
 reading_run() {

@@ -37,7 +37,8 @@ typedef struct {
     claim_design design;
     trial_pool pool;
     const char *output; /* NULL: no files */
-    output_file table;
+    p2p_save save;      /* of the table */
+    FILE *table;
     bool no_gnuplot;
     size_t unexpected;
     int failure; /* exit status of the last error; 0: none */
@@ -87,7 +88,7 @@ report(testing *t, const claim_experiment *e)
     fflush(stdout);
     if (t->output == NULL)
         return;
-    claim_print_row(t->table.stream, e);
+    claim_print_row(t->table, e);
     if (!t->no_gnuplot)
         write_plot(t, e);
 }
@@ -100,7 +101,7 @@ test_claim(testing *t, const claim *c)
     if (succeeds(t, claim_experiment_run(&e, c, &t->design, &t->pool)))
         report(t, &e);
     else if (t->output != NULL)
-        claim_print_failed_row(t->table.stream, c, p2p_last_error());
+        claim_print_failed_row(t->table, c, p2p_last_error());
     claim_experiment_clear(&e);
     trial_pool_trim(&t->pool);
 }
@@ -109,8 +110,11 @@ static p2p_status
 begin_table(testing *t)
 {
     P2P_TRY(output_folder(t->output));
-    P2P_TRY(output_begin(&t->table, t->output, "table.md"));
-    claim_print_head(t->table.stream);
+    const p2p_status st = output_open(&t->save, t->output, "table.md", &t->table);
+
+    if (st != P2P_OK)
+        return p2p_save_finish(&t->save, st);
+    claim_print_head(t->table);
     return P2P_OK;
 }
 
@@ -130,8 +134,8 @@ test_claims(testing *t, const claim *claims, size_t count)
     trial_pool_clear(&t->pool);
     if (tested < count)
         succeeds(t, p2p_fail(P2P_EIO, "stopped after %zu of %zu claims", tested, count));
-    if (t->output != NULL && succeeds(t, output_commit(&t->table)))
-        printf("results: %s\n", t->table.path);
+    if (t->output != NULL && succeeds(t, p2p_save_finish(&t->save, P2P_OK)))
+        printf("results: %s/table.md\n", t->output);
 }
 
 /* All files are read before the first experiment, so that a mistake costs no time. */

@@ -64,5 +64,7 @@ claim_plot(const claim_experiment *e, const char *folder)
     if (d.chart.count == 0)
         draw_bars(&d, e);
     snprintf(path, sizeof path, "%s/%s.svg", folder, e->claim->name);
-    return plot_write(&d.chart, path);
+    p2p_save save = { 0 };
+
+    return p2p_save_finish(&save, plot_save(&d.chart, &save, path));
 }

@@ -4,7 +4,7 @@
 
 #include "claim/claim_experiment.h"
 
-/** Write FOLDER/NAME.svg: the curves of the cases, or bars for the first inequality. Errors: see plot_write. */
+/** Write FOLDER/NAME.svg: the curves of the cases, or bars for the first inequality. Errors: see plot_save. */
 p2p_status claim_plot(const claim_experiment *e, const char *folder);
 
 #endif

@@ -10,14 +10,16 @@
 static p2p_status
 write_files(const compare_study *study, const char *folder)
 {
-    p2p_status st;
+    p2p_save save = { 0 };
+    p2p_status st = compare_save_tables(study, &save, folder);
 
-    P2P_TRY(compare_write_tables(study, folder));
-    st = compare_write_figures(study, folder);
+    if (st == P2P_OK)
+        st = compare_save_figures(study, &save, folder);
     if (st == P2P_ENOTSUP) {
         fprintf(stderr, "p2popt-lab compare: only the tables were written: %s\n", p2p_last_error());
         st = P2P_OK;
     }
+    st = p2p_save_finish(&save, st);
     if (st == P2P_OK && !study->request->json)
         printf("results: %s\n", folder);
     return st;

@@ -78,7 +78,7 @@ level_control(drawing *d, size_t control)
 }
 
 static p2p_status
-write_figure(drawing *d, const compare_study *study, quantity x, const char *folder, const char *name)
+add_figure(drawing *d, const compare_study *study, quantity x, p2p_save *save, const char *folder, const char *name)
 {
     static const char *const suffixes[] = { "pdf", "svg" };
     const contest *c = &study->contest;
@@ -96,20 +96,20 @@ write_figure(drawing *d, const compare_study *study, quantity x, const char *fol
         char path[PATH_MAX];
 
         snprintf(path, sizeof path, "%s/%s.%s", folder, name, suffixes[k]);
-        P2P_TRY(plot_write(&d->chart, path));
+        P2P_TRY(plot_save(&d->chart, save, path));
     }
     return P2P_OK;
 }
 
 p2p_status
-compare_write_figures(const compare_study *study, const char *folder)
+compare_save_figures(const compare_study *study, p2p_save *save, const char *folder)
 {
     drawing *d = malloc(sizeof *d);
-    p2p_status st = d != NULL ? write_figure(d, study, quantity_of("round"), folder, "rounds")
+    p2p_status st = d != NULL ? add_figure(d, study, quantity_of("round"), save, folder, "rounds")
                               : p2p_fail(P2P_ENOMEM, "no memory for a plot");
 
     if (st == P2P_OK)
-        st = write_figure(d, study, choose(study, true), folder, "cost");
+        st = add_figure(d, study, choose(study, true), save, folder, "cost");
     free(d);
     return st;
 }

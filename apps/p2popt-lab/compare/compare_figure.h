@@ -4,7 +4,7 @@
 
 #include "compare/compare_study.h"
 
-/** Write rounds.pdf, cost.pdf and the same as SVG into a folder that exists. The errors are as for plot_write. */
-p2p_status compare_write_figures(const compare_study *study, const char *folder);
+/** Write rounds.pdf, cost.pdf and the same as SVG into a folder that exists. The errors are as for plot_save. */
+p2p_status compare_save_figures(const compare_study *study, p2p_save *save, const char *folder);
 
 #endif

@@ -144,39 +144,39 @@ compare_json(const compare_study *study)
 /* ---- files */
 
 static p2p_status
-write_table(const compare_study *study, const char *folder, const char *name, p2p_comparison_format format)
+add_table(const compare_study *study, p2p_save *save, const char *folder, const char *name,
+          p2p_comparison_format format)
 {
-    output_file file = { 0 };
+    FILE *stream = NULL;
     const char *table;
 
     P2P_TRY(p2p_comparison_table(study->contest.comparison, format, study->measure_text, &table));
-    P2P_TRY(output_begin(&file, folder, name));
-    fprintf(file.stream, "%s%s", table, format == P2P_COMPARISON_LATEX ? "% " : "\n");
-    print_caption(file.stream, study);
-    return output_commit(&file);
+    P2P_TRY(output_open(save, folder, name, &stream));
+    fprintf(stream, "%s%s", table, format == P2P_COMPARISON_LATEX ? "% " : "\n");
+    print_caption(stream, study);
+    return P2P_OK;
 }
 
 static p2p_status
-write_json(const compare_study *study, const char *folder)
+add_json(const compare_study *study, p2p_save *save, const char *folder)
 {
-    output_file file = { 0 };
+    FILE *stream = NULL;
     json_t *result = compare_json(study);
-    p2p_status st = result != NULL ? output_begin(&file, folder, "result.json")
+    p2p_status st = result != NULL ? output_open(save, folder, "result.json", &stream)
                                    : p2p_fail(P2P_EIO, "the result cannot be written as JSON");
 
     if (st == P2P_OK) {
-        json_dumpf(result, file.stream, JSON_INDENT(2));
-        fputc('\n', file.stream);
-        st = output_commit(&file);
+        json_dumpf(result, stream, JSON_INDENT(2));
+        fputc('\n', stream);
     }
     json_decref(result);
     return st;
 }
 
 p2p_status
-compare_write_tables(const compare_study *study, const char *folder)
+compare_save_tables(const compare_study *study, p2p_save *save, const char *folder)
 {
-    P2P_TRY(write_table(study, folder, "table.tex", P2P_COMPARISON_LATEX));
-    P2P_TRY(write_table(study, folder, "table.md", P2P_COMPARISON_MARKDOWN));
-    return write_json(study, folder);
+    P2P_TRY(add_table(study, save, folder, "table.tex", P2P_COMPARISON_LATEX));
+    P2P_TRY(add_table(study, save, folder, "table.md", P2P_COMPARISON_MARKDOWN));
+    return add_json(study, save, folder);
 }

@@ -14,6 +14,6 @@ void compare_print_notices(FILE *out, const compare_study *study);
 json_t *compare_json(const compare_study *study);
 
 /** Write table.tex, table.md and result.json into a folder that exists. P2P_EIO, P2P_ENOMEM. */
-p2p_status compare_write_tables(const compare_study *study, const char *folder);
+p2p_status compare_save_tables(const compare_study *study, p2p_save *save, const char *folder);
 
 #endif

@@ -1,20 +1,19 @@
 /* Key files in CZMQ's CURVE certificate format: NAME holds the public key, and NAME_secret (mode 0600) both keys. */
 #include "common/certificate.h"
 
+#include "common/output_file.h"
 #include "common/swarm_arguments.h"
 #include "os_process.h"
 
 #include <ctype.h>
-#include <czmq.h>
 #include <dirent.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <fnmatch.h>
 #include <sodium.h>
 #include <string.h>
 #include <unistd.h>
 
-enum { PATH_SIZE = 4096, TEMPORARY_SIZE = PATH_SIZE + 32 };
+enum { PATH_SIZE = 4096 };
 
 p2p_status
 certificate_new(p2p_identity *identity)
@@ -23,84 +22,42 @@ certificate_new(p2p_identity *identity)
     return p2p_identity_new(identity);
 }
 
-/* Claim the final name with an empty file, so that no one else's certificate is ever replaced. */
-static p2p_status
-claim(const char *path, bool force)
-{
-    int fd;
-
-    if (force)
-        return P2P_OK;
-    if ((fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)) < 0)
-        return p2p_fail(P2P_EIO, "%s: %s%s", path, strerror(errno),
-                        errno == EEXIST ? "; use --force to replace it" : "");
-    close(fd);
-    return P2P_OK;
-}
-
-/* A full disk shows here: czmq does not look whether its writes succeeded. */
-static p2p_status
-verify(const char *temporary, const p2p_identity *identity, const char *path)
-{
-    p2p_identity read;
-    const bool equal =
-        p2p_identity_read(&read, temporary) == P2P_OK && strcmp(read.secret_key, identity->secret_key) == 0;
-
-    p2p_identity_clear(&read);
-    if (!equal)
-        return p2p_fail(P2P_EIO, "%s: the written key cannot be read back: is the disk full?", path);
-    return P2P_OK;
-}
-
-/* A key must outlast a reboot. */
+/* ZPL has no escapes, and a value stands between double quotes. A name with one is therefore also stored in hex. */
 static void
-sync_file(const char *path)
-{
-    const int fd = open(path, O_RDONLY | O_CLOEXEC);
-
-    if (fd >= 0) {
-        fsync(fd);
-        close(fd);
-    }
-}
-
-/* Write both files under temporary names, then rename; the secret first, so that a public file has its secret. */
-static p2p_status
-save(zcert_t *certificate, const p2p_identity *identity, const char *path, const char *secret)
-{
-    char temporary[TEMPORARY_SIZE], temporary_secret[TEMPORARY_SIZE + 8];
-    p2p_status st = P2P_OK;
-
-    snprintf(temporary, sizeof temporary, "%s.%ld", path, (long)getpid());
-    snprintf(temporary_secret, sizeof temporary_secret, "%s_secret", temporary);
-    if (zcert_save(certificate, temporary) != 0)
-        st = p2p_fail(P2P_EIO, "%s: %s", path, strerror(errno));
-    else
-        st = verify(temporary_secret, identity, secret);
-    sync_file(temporary_secret);
-    sync_file(temporary);
-    if (st == P2P_OK && (rename(temporary_secret, secret) != 0 || rename(temporary, path) != 0))
-        st = p2p_fail(P2P_EIO, "%s: %s", path, strerror(errno));
-    if (st != P2P_OK) {
-        unlink(temporary);
-        unlink(temporary_secret);
-    }
-    return st;
-}
-
-/* ZPL has no escapes, and czmq puts each value between double quotes. Such a name is therefore also stored in hex. */
-static void
-set_name(zcert_t *certificate, const char *name)
+put_name(FILE *stream, const char *name)
 {
     char shown[P2P_TEXT_MAX], hex[2 * sizeof shown];
 
     snprintf(shown, sizeof shown, "%s", name);
     if (strchr(shown, '"') != NULL)
-        zcert_set_meta(certificate, "exact-name", "%s",
-                       sodium_bin2hex(hex, sizeof hex, (const unsigned char *)shown, strlen(shown)));
+        fprintf(stream, "    exact-name = \"%s\"\n",
+                sodium_bin2hex(hex, sizeof hex, (const unsigned char *)shown, strlen(shown)));
     for (char *quote = shown; (quote = strchr(quote, '"')) != NULL;)
         *quote = '\'';
-    zcert_set_meta(certificate, "name", "%s", shown);
+    fprintf(stream, "    name = \"%s\"\n", shown);
+}
+
+/* CZMQ can write a certificate only to a path, and does not report a failed write. */
+static p2p_status
+add_file(p2p_save *save, const char *path, const char *name, const p2p_identity *identity, p2p_file_access access)
+{
+    const bool is_secret = access == P2P_FILE_SECRET;
+    char signing_key[41];
+    FILE *stream;
+
+    P2P_TRY(p2p_identity_signing_key(identity, signing_key));
+    P2P_TRY(p2p_save_open(save, path, access, &stream));
+    if (is_secret) /* a buffer would keep the key in freed memory */
+        setvbuf(stream, NULL, _IONBF, 0);
+    fprintf(stream, "#   ZeroMQ CURVE %s\n\nmetadata\n",
+            is_secret ? "**Secret** Certificate\n#   Do not give this file to anybody, or let others read it."
+                      : "Public Certificate\n#   Exchange it securely, or verify its contents afterwards.");
+    put_name(stream, name);
+    fprintf(stream, "    signing-key = \"%s\"\ncurve\n    public-key = \"%s\"\n", signing_key, identity->public_key);
+    if (is_secret)
+        fprintf(stream, "    secret-key = \"%s\"\n", identity->secret_key);
+    sodium_stackzero(2 * (size_t)BUFSIZ); /* fprintf formats for such a stream on the stack */
+    return P2P_OK;
 }
 
 p2p_text
@@ -114,71 +71,60 @@ certificate_name(const char *shown, const char *hex)
     return name;
 }
 
+static p2p_status
+name_secret(char secret[PATH_SIZE], const char *path)
+{
+    if (strlen(path) > PATH_SIZE - 16)
+        return p2p_fail(P2P_EIO, "%.60s...: the name is too long", path);
+    snprintf(secret, PATH_SIZE, "%s_secret", path);
+    return P2P_OK;
+}
+
+p2p_status
+certificate_save(p2p_save *save, const char *path, const char *name, const p2p_identity *identity, bool force)
+{
+    char secret[PATH_SIZE];
+
+    P2P_TRY(name_secret(secret, path));
+    if (!force && (output_exists(path) || output_exists(secret)))
+        return p2p_fail(P2P_EIO, "%s: %s; use --force to replace it", output_exists(path) ? path : secret,
+                        strerror(EEXIST));
+    P2P_TRY(add_file(save, secret, name, identity, P2P_FILE_SECRET));
+    return add_file(save, path, name, identity, P2P_FILE_PLAIN);
+}
+
 p2p_status
 certificate_write(const char *path, const char *name, const p2p_identity *identity, bool force)
 {
-    char secret[PATH_SIZE], signing_key[41];
-    uint8_t public_key[32], secret_key[32];
-    zcert_t *certificate;
-    p2p_status st;
+    p2p_save save = { 0 };
 
-    if (strlen(path) > PATH_SIZE - 16)
-        return p2p_fail(P2P_EIO, "%.60s...: the name is too long", path);
-    snprintf(secret, sizeof secret, "%s_secret", path);
-    P2P_TRY(p2p_identity_signing_key(identity, signing_key));
-    P2P_TRY(claim(path, force));
-    st = claim(secret, force);
-    if (st != P2P_OK) {
-        unlink(path);
-        return st;
-    }
-    zmq_z85_decode(public_key, identity->public_key);
-    zmq_z85_decode(secret_key, identity->secret_key);
-    certificate = zcert_new_from(public_key, secret_key);
-    set_name(certificate, name);
-    zcert_set_meta(certificate, "signing-key", "%s", signing_key);
-    st = save(certificate, identity, path, secret);
-    sodium_memzero(secret_key, sizeof secret_key);
-    sodium_memzero((void *)zcert_secret_key(certificate), sizeof secret_key);
-    sodium_memzero((void *)zcert_secret_txt(certificate), sizeof identity->secret_key);
-    zcert_destroy(&certificate);
-    if (st != P2P_OK && !force)
-        certificate_remove(path);
-    return st;
+    return p2p_save_finish(&save, certificate_save(&save, path, name, identity, force));
 }
 
-/* The file under a second name, which replaces what had it. */
 static p2p_status
-keep(const char *path, const char *kept)
+add_rotation(p2p_save *save, const char *path, const char *name, const p2p_identity *identity)
 {
-    char temporary[TEMPORARY_SIZE + 8];
-    p2p_status st = P2P_OK;
+    char secret[PATH_SIZE], old[PATH_SIZE], old_secret[PATH_SIZE + 8];
+    p2p_identity before;
 
-    snprintf(temporary, sizeof temporary, "%s.%ld", kept, (long)getpid());
-    if (link(path, temporary) != 0 || rename(temporary, kept) != 0)
-        st = p2p_fail(P2P_EIO, "%s: %s", kept, strerror(errno));
-    unlink(temporary); /* still there where both names were the same file already */
-    return st;
+    P2P_TRY(name_secret(secret, path));
+    snprintf(old, sizeof old, "%s.old", path);
+    snprintf(old_secret, sizeof old_secret, "%s_secret", old);
+    const p2p_status st = p2p_identity_read(&before, secret);
+
+    p2p_identity_clear(&before);
+    P2P_TRY(st);
+    P2P_TRY(p2p_save_copy(save, secret, old_secret));
+    P2P_TRY(output_exists(path) ? p2p_save_copy(save, path, old) : p2p_save_remove(save, old));
+    return certificate_save(save, path, name, identity, true);
 }
 
 p2p_status
 certificate_rotate(const char *path, const char *name, const p2p_identity *identity)
 {
-    char secret[PATH_SIZE], old[PATH_SIZE], old_secret[PATH_SIZE + 8];
-    p2p_identity before;
-    p2p_status st;
+    p2p_save save = { 0 };
 
-    if (strlen(path) > PATH_SIZE - 16)
-        return p2p_fail(P2P_EIO, "%.60s...: the name is too long", path);
-    snprintf(secret, sizeof secret, "%s_secret", path);
-    snprintf(old, sizeof old, "%s.old", path);
-    snprintf(old_secret, sizeof old_secret, "%s_secret", old);
-    st = p2p_identity_read(&before, secret);
-    p2p_identity_clear(&before);
-    P2P_TRY(st);
-    P2P_TRY(keep(secret, old_secret));
-    P2P_TRY(keep(path, old));
-    return certificate_write(path, name, identity, true);
+    return p2p_save_finish(&save, add_rotation(&save, path, name, identity));
 }
 
 void
@@ -196,11 +142,9 @@ certificate_read(const char *file, p2p_identity *identity)
 {
     char path[PATH_SIZE];
 
-    if (strlen(file) > PATH_SIZE - 16)
-        return p2p_fail(P2P_EIO, "%.60s...: the name is too long", file);
-    snprintf(path, sizeof path, "%s_secret", file);
+    P2P_TRY(name_secret(path, file));
     p2pi_os_forbid_core_dumps();
-    return p2p_identity_read(identity, access(path, F_OK) == 0 ? path : file);
+    return p2p_identity_read(identity, output_exists(path) ? path : file);
 }
 
 /* folder: "", or a path that ends with a slash. */

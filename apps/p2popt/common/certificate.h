@@ -10,7 +10,7 @@
 p2p_status certificate_new(p2p_identity *identity);
 
 /**
- * Write both files of a key pair; each appears whole or not at all.
+ * Save both files of a key pair, all or nothing.
  *
  * @param path  of the public file.
  * @param name  goes into the certificate as its metadata "name", beside the public "signing-key".
@@ -18,6 +18,9 @@ p2p_status certificate_new(p2p_identity *identity);
  * @return P2P_OK; P2P_EIO (the message names the file).
  */
 p2p_status certificate_write(const char *path, const char *name, const p2p_identity *identity, bool force);
+/** Like certificate_write, as a part of a save. */
+p2p_status certificate_save(p2p_save *save, const char *path, const char *name, const p2p_identity *identity,
+                            bool force);
 
 /** Returns the name of a site from the fields `name` and `exact-name` of its certificate. Either may be "". */
 p2p_text certificate_name(const char *shown, const char *hex);
@@ -25,7 +28,6 @@ p2p_text certificate_name(const char *shown, const char *hex);
 /**
  * Replace a key pair by a new one and keep the old one as PATH.old and PATH.old_secret, in place of any kept before.
  *
- * PATH has a whole pair, the old or the new one, whatever fails.
  * @return as certificate_write; P2P_EPARSE, P2P_EREFUSED as p2p_identity_read of the pair that is there.
  */
 p2p_status certificate_rotate(const char *path, const char *name, const p2p_identity *identity);

@@ -3,6 +3,7 @@
 
 #include "common/command.h"
 #include "common/signals.h"
+#include "os_descriptor.h"
 #include "os_process.h"
 
 #include <errno.h>
@@ -121,20 +122,65 @@ child_follow_parent(void)
     unsetenv(PARENT);
 }
 
-p2p_status
-child_filter(char *const argv[], FILE *in, FILE *out)
+/* Append all that arrives to `out`. Returns false after an error. */
+static bool
+collect(int fd, FILE *out)
+{
+    char block[BUFSIZ];
+
+    for (ssize_t got; (got = read(fd, block, sizeof block)) != 0;)
+        if (got < 0 ? errno != EINTR : fwrite(block, 1, (size_t)got, out) < (size_t)got)
+            return false;
+    return fflush(out) == 0;
+}
+
+static p2p_status
+run_filter(char *const argv[], FILE *in, FILE *out)
 {
     child_process child = { 0 };
+    int ends[2];
 
     if (ferror(in) || fflush(in) != 0 || lseek(fileno(in), 0, SEEK_SET) != 0)
         return p2p_fail(P2P_EIO, "%s: cannot write to its input: %s", argv[0], strerror(errno));
-    P2P_TRY(child_start(&child, &(child_request){ .argv = argv, .in = in, .out = out }));
+    if (p2pi_os_pipe(ends) != 0)
+        return p2p_fail(P2P_EIO, "%s: no pipe for its output: %s", argv[0], strerror(errno));
+    FILE *sink = fdopen(ends[1], "w");
+    p2p_status st = sink != NULL ? child_start(&child, &(child_request){ .argv = argv, .in = in, .out = sink })
+                                 : p2p_fail(P2P_ENOMEM, "%s: no memory", argv[0]);
+
+    if (sink != NULL)
+        fclose(sink);
+    else
+        close(ends[1]);
+    if (st == P2P_OK && !collect(ends[0], out))
+        st = p2p_fail(P2P_EIO, "%s: cannot read its output: %s", argv[0], strerror(errno));
+    close(ends[0]);
     child_wait(&child);
+    P2P_TRY(st);
     if (child.signal != 0)
         return p2p_fail(P2P_EIO, "%s: terminated by signal %d", argv[0], child.signal);
     if (child.exit_status != 0)
         return p2p_fail(P2P_EIO, "%s: exited with status %d", argv[0], child.exit_status);
     return P2P_OK;
+}
+
+/* gnuplot ignores a failed write, so the program never gets the file itself. */
+p2p_status
+child_filter(char *const argv[], FILE *in, p2p_save *save, const char *path)
+{
+    char *bytes = NULL;
+    size_t len = 0;
+    FILE *out = open_memstream(&bytes, &len);
+
+    if (out == NULL)
+        return p2p_fail(P2P_ENOMEM, "%s: no memory", path);
+    p2p_status st = run_filter(argv, in, out);
+
+    fclose(out);
+    if (st == P2P_OK)
+        st = p2p_save_bytes(save, path, bytes, len);
+    free(bytes);
+    return st;
 }
 
 /* ---- the end */

@@ -2,7 +2,7 @@
 #ifndef CHILD_H
 #define CHILD_H
 
-#include <p2popt/status.h>
+#include <p2popt/internal/save.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <sys/types.h>
@@ -31,8 +31,11 @@ p2p_status child_start(child_process *self, const child_request *request);
 /** Call this at the start of a program. If child_start has started it, it ends with its parent. */
 void child_follow_parent(void);
 
-/** Run a program of PATH on all of the file `in`, and wait for it. It fails as child_start does, or with P2P_EIO. */
-p2p_status child_filter(char *const argv[], FILE *in, FILE *out);
+/**
+ * Run a program of PATH on all of the file `in`, and add its output to a save as the file `path`. It fails as
+ * child_start does, or with P2P_EIO. If the program fails or is missing, the save is unchanged.
+ */
+p2p_status child_filter(char *const argv[], FILE *in, p2p_save *save, const char *path);
 
 /* The following functions ignore a child that is not running. */
 

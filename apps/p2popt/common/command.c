@@ -205,9 +205,11 @@ command_protect(const command *self, const char *path)
 {
     struct stat about;
 
-    if (command_is_forced() || path == NULL || strcmp(path, "/dev/stdout") == 0 || stat(path, &about) != 0)
+    if (command_is_forced() || path == NULL || strcmp(path, "/dev/stdout") == 0)
         return;
-    if (S_ISREG(about.st_mode) && about.st_size > 0)
+    if (p2p_save_recover(path) != P2P_OK)
+        exit(command_failure(self, P2P_EIO));
+    if (stat(path, &about) == 0 && S_ISREG(about.st_mode) && about.st_size > 0)
         exit(command_failure(
             self, p2p_fail(P2P_EIO, "%s already exists: choose another output, or use --force to replace it", path)));
 }

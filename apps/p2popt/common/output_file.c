@@ -1,4 +1,4 @@
-/* Atomic file output: the contents are written to NAME.part in the same folder, which is renamed when complete. */
+/* The output folders of a command, and short forms of the calls that save files in them. */
 #include "common/output_file.h"
 
 #include <errno.h>
@@ -86,75 +86,26 @@ output_folder(const char *folder)
 }
 
 p2p_status
-output_begin(output_file *self, const char *folder, const char *name)
+output_open(p2p_save *save, const char *folder, const char *name, FILE **stream)
 {
-    char path[sizeof self->path + 1];
+    char path[4200];
 
     snprintf(path, sizeof path, "%s/%s", folder, name);
-    return output_begin_path(self, path);
-}
-
-p2p_status
-output_begin_path(output_file *self, const char *path)
-{
-    self->stream = NULL;
-    if ((size_t)snprintf(self->path, sizeof self->path, "%s", path) >= sizeof self->path)
-        return p2p_fail(P2P_EIO, "%.60s...: the name is too long", path);
-    snprintf(self->part, sizeof self->part, "%s.part", self->path);
-    if ((self->stream = fopen(self->part, "we")) == NULL)
-        return p2p_fail(P2P_EIO, "%s: %s", self->part, strerror(errno));
-    return P2P_OK;
-}
-
-p2p_status
-output_commit(output_file *self)
-{
-    const char *why = NULL;
-
-    if (ferror(self->stream)) /* an earlier write failed, and errno may have changed since then */
-        why = "the file is incomplete: is the disk full?";
-    else if (fflush(self->stream) != 0 || fsync(fileno(self->stream)) != 0)
-        why = strerror(errno);
-    if (fclose(self->stream) != 0 && why == NULL)
-        why = strerror(errno);
-    self->stream = NULL;
-    if (why == NULL && rename(self->part, self->path) == 0)
-        return P2P_OK;
-    if (why == NULL)
-        why = strerror(errno);
-    p2p_fail(P2P_EIO, "%s: %s", self->path, why);
-    unlink(self->part);
-    return P2P_EIO;
+    return p2p_save_open(save, path, P2P_FILE_PLAIN, stream);
 }
 
 p2p_status
 output_write(const char *path, const void *bytes, size_t len)
 {
-    output_file file;
+    p2p_save save = { 0 };
 
-    P2P_TRY(output_begin_path(&file, path));
-    fwrite(bytes, 1, len, file.stream);
-    return output_commit(&file);
+    return p2p_save_finish(&save, p2p_save_bytes(&save, path, bytes, len));
 }
 
-p2p_status
-output_commit_with(output_file *self, const p2p_array *array, const char *path)
+bool
+output_exists(const char *path)
 {
-    const p2p_status text = output_commit(self);
-    char why[sizeof self->path + 256];
+    struct stat about;
 
-    snprintf(why, sizeof why, "%s", p2p_last_error());
-    if (p2p_array_write(array, path) == P2P_OK)
-        return text == P2P_OK ? P2P_OK : p2p_fail(P2P_EIO, "%s", why);
-    return text == P2P_OK ? P2P_EIO : p2p_fail(P2P_EIO, "%s; %s", why, p2p_last_error());
-}
-
-void
-output_abandon(output_file *self)
-{
-    if (self->stream == NULL)
-        return;
-    fclose(self->stream);
-    self->stream = NULL;
-    unlink(self->part);
+    return p2p_save_recover(path) != P2P_OK || lstat(path, &about) == 0;
 }

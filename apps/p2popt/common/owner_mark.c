@@ -27,21 +27,24 @@ owner_mark_matches(const char *folder, const char *name, uint64_t digest)
     return is_read && strcmp(found, expected) == 0;
 }
 
-/* A valid mark is not written again, because a crash could then destroy it. */
-bool
+p2p_status
+owner_mark_save(p2p_save *save, const char *folder, const char *name, uint64_t digest)
+{
+    char path[PATH_SIZE], line[LINE_SIZE];
+
+    snprintf(path, sizeof path, PATH, folder, name);
+    snprintf(line, sizeof line, LINE, digest);
+    return p2p_save_bytes(save, path, line, strlen(line));
+}
+
+p2p_status
 owner_mark_write(const char *folder, const char *name, uint64_t digest)
 {
-    char path[PATH_SIZE];
+    p2p_save save = { 0 };
 
     if (owner_mark_matches(folder, name, digest))
-        return true;
-    snprintf(path, sizeof path, PATH, folder, name);
-    FILE *mark = fopen(path, "we");
-
-    if (mark == NULL)
-        return false;
-    fprintf(mark, LINE, digest);
-    return fclose(mark) == 0;
+        return P2P_OK;
+    return p2p_save_finish(&save, owner_mark_save(&save, folder, name, digest));
 }
 
 void

@@ -7,11 +7,13 @@
 #ifndef OWNER_MARK_H
 #define OWNER_MARK_H
 
+#include <p2popt/internal/save.h>
 #include <stdbool.h>
 #include <stdint.h>
 
-/** Returns false if the mark cannot be written, and sets errno. A crash may leave a part, which matches nothing. */
-bool owner_mark_write(const char *folder, const char *name, uint64_t digest);
+/** Add a mark to a save, or save it alone. P2P_EIO. */
+p2p_status owner_mark_save(p2p_save *save, const char *folder, const char *name, uint64_t digest);
+p2p_status owner_mark_write(const char *folder, const char *name, uint64_t digest);
 bool owner_mark_matches(const char *folder, const char *name, uint64_t digest);
 void owner_mark_remove(const char *folder, const char *name);
 

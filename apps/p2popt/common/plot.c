@@ -2,7 +2,6 @@
 #include "common/plot.h"
 
 #include "common/child.h"
-#include "common/output_file.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -459,36 +458,31 @@ put_script(FILE *script, const plot_chart *chart, const picture_format *format, 
 }
 
 p2p_status
-plot_write_script(const plot_chart *chart, const char *picture, const char *path)
+plot_save_script(const plot_chart *chart, const char *picture, p2p_save *save, const char *path)
 {
     const picture_format *format;
-    output_file script = { 0 };
+    FILE *script;
 
     P2P_TRY(find_format(&format, picture));
-    P2P_TRY(output_begin_path(&script, path));
-    put_script(script.stream, chart, format, picture);
-    return output_commit(&script);
+    P2P_TRY(p2p_save_open(save, path, P2P_FILE_PLAIN, &script));
+    put_script(script, chart, format, picture);
+    return P2P_OK;
 }
 
 /* ---- gnuplot */
 
 static p2p_status
-run_gnuplot(FILE *script, const output_file *picture)
+run_gnuplot(FILE *script, p2p_save *save, const char *path)
 {
-    const p2p_status st = child_filter((char *[]){ "gnuplot", "--default-settings", NULL }, script, picture->stream);
+    const p2p_status st = child_filter((char *[]){ "gnuplot", "--default-settings", NULL }, script, save, path);
 
-    if (st == P2P_ENOTSUP)
-        return p2p_fail(st, "plotting requires gnuplot (Debian package gnuplot-nox)");
-    if (st == P2P_OK)
-        return P2P_OK;
-    return p2p_fail(st, "%s: %s", picture->path, p2p_last_error());
+    return st == P2P_ENOTSUP ? p2p_fail(st, "plotting requires gnuplot (Debian package gnuplot-nox)") : st;
 }
 
 p2p_status
-plot_write(const plot_chart *chart, const char *path)
+plot_save(const plot_chart *chart, p2p_save *save, const char *path)
 {
     const picture_format *format;
-    output_file picture = { 0 };
     FILE *script;
     p2p_status st;
 
@@ -496,12 +490,7 @@ plot_write(const plot_chart *chart, const char *path)
     if ((script = tmpfile()) == NULL)
         return p2p_fail(P2P_EIO, "%s: cannot create a temporary file: %s", path, strerror(errno));
     put_script(script, chart, format, NULL);
-    st = output_begin_path(&picture, path);
-    if (st == P2P_OK)
-        st = run_gnuplot(script, &picture);
-    if (st == P2P_OK)
-        st = output_commit(&picture);
-    output_abandon(&picture);
+    st = run_gnuplot(script, save, path);
     fclose(script);
     return st;
 }

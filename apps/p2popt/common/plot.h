@@ -67,12 +67,12 @@ typedef struct {
 bool plot_shows(const plot_chart *chart, const plot_point *point);
 
 /**
- * Write the chart, whole or not at all. The end of the path selects the format.
+ * Add the chart to a save. The end of the path selects the format.
  *
  * @return P2P_OK; P2P_EINVAL: unknown format; P2P_ENOTSUP: gnuplot is not installed; P2P_EIO.
  */
-p2p_status plot_write(const plot_chart *chart, const char *path);
-/** Write a script of gnuplot that contains the data, and draws the file `picture`. P2P_EINVAL, P2P_EIO. */
-p2p_status plot_write_script(const plot_chart *chart, const char *picture, const char *path);
+p2p_status plot_save(const plot_chart *chart, p2p_save *save, const char *path);
+/** Add a script of gnuplot that contains the data, and draws the file `picture`. P2P_EINVAL, P2P_EIO. */
+p2p_status plot_save_script(const plot_chart *chart, const char *picture, p2p_save *save, const char *path);
 
 #endif

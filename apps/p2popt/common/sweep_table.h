@@ -33,7 +33,7 @@ const char *table_cell_text(const char *cell);
 /** Whether there is a row that begins with key, which ends in a tab, or is empty where no setting varies. */
 bool table_has(const sweep_table *self, const char *key);
 
-/** Add a row and write the table: by way of PATH.part, so that an interruption loses nothing. P2P_EIO, P2P_ENOMEM. */
+/** Add a row and write the table, so that an interruption loses nothing. P2P_EIO, P2P_ENOMEM. */
 p2p_status table_add(sweep_table *self, const char *row);
 
 typedef struct {

@@ -2,7 +2,6 @@
 #include "graph/topology_draw.h"
 
 #include "common/child.h"
-#include "common/output_file.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -25,7 +24,7 @@ format_option(const char *path, char *option, size_t cap)
 }
 
 static p2p_status
-lay_out(const p2p_topology *topology, const char *engine, char *option, FILE *picture)
+lay_out(const p2p_topology *topology, const char *engine, char *option, p2p_save *save, const char *path)
 {
     FILE *dot = tmpfile();
     p2p_status st;
@@ -33,7 +32,7 @@ lay_out(const p2p_topology *topology, const char *engine, char *option, FILE *pi
     if (dot == NULL)
         return p2p_fail(P2P_EIO, "%s: cannot create a temporary file: %s", engine, strerror(errno));
     p2p_topology_print(topology, P2P_TOPOLOGY_DOT, dot);
-    st = child_filter((char *[]){ (char *)engine, option, NULL }, dot, picture);
+    st = child_filter((char *[]){ (char *)engine, option, NULL }, dot, save, path);
     fclose(dot);
     if (st == P2P_ENOTSUP)
         return p2p_fail(
@@ -46,15 +45,9 @@ p2p_status
 topology_draw(const p2p_topology *topology, const char *engine, const char *path)
 {
     char option[8];
-    output_file file;
-    p2p_status st;
+    p2p_save save = { 0 };
 
     if (format_option(path, option, sizeof option) == NULL)
         return p2p_fail(P2P_EINVAL, "--output %s: expected a name that ends with .svg, .png or .pdf", path);
-    P2P_TRY(output_begin_path(&file, path));
-    st = lay_out(topology, engine, option, file.stream);
-    if (st == P2P_OK)
-        return output_commit(&file);
-    output_abandon(&file);
-    return st;
+    return p2p_save_finish(&save, lay_out(topology, engine, option, &save, path));
 }

@@ -17,8 +17,6 @@ p2p_status site_folder_name(site_folder *self, const char *path);
 
 /** P2P_EIO if the folder has an earlier swarm or result, unless --force is given or a meeting continues. */
 p2p_status site_folder_check_unused(const site_folder *self);
-/** Make the folder, and lock it until the process ends. P2P_EIO. */
-p2p_status site_folder_claim(const site_folder *self);
 
 /** The run that a command has started. */
 typedef struct {
@@ -27,7 +25,7 @@ typedef struct {
 } site_run;
 
 /** Record the run. P2P_EIO. */
-p2p_status site_folder_record(const site_folder *self, const p2p_swarm *swarm, const site_run *run);
+p2p_status site_folder_record(const site_folder *self, p2p_save *save, const p2p_swarm *swarm, const site_run *run);
 /**
  * Returns true and completes *run if run->command has started a run here that has not ended, and that has no node
  * now.

@@ -11,6 +11,7 @@
 #include "operate/control_socket.h"
 #include "operate/node_command.h"
 #include "run/earlier_result.h"
+#include "run/folder_lock.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -218,7 +219,7 @@ static p2p_status
 prepare_folder(site_meeting *self)
 {
     P2P_TRY(site_folder_check_unused(&self->folder));
-    P2P_TRY(site_folder_claim(&self->folder));
+    P2P_TRY(folder_lock_site(self->folder.path));
     P2P_TRY(site_check_node(&self->node));
     return save_key(self);
 }
@@ -232,26 +233,35 @@ site_meeting_begin(site_meeting *self, const char *folder, bool stdin_is_used)
         exit(command_failure(self->cmd, st));
     resume(self);
     site_meeting_open(self, stdin_is_used);
-    st = self->resumes ? site_folder_claim(&self->folder) : prepare_folder(self);
+    st = self->resumes ? folder_lock_site(self->folder.path) : prepare_folder(self);
     if (st != P2P_OK)
         exit(command_failure(self->cmd, st));
 }
 
 /*
- * Move any earlier result aside first, because a restart would mistake it for the result of the new run. The
- * configuration is written last: until it is replaced, repeating the command resumes the meeting.
+ * Move any earlier result aside, because a restart would mistake it for the result of the new run. Until the
+ * configuration is replaced, repeating the command resumes the meeting.
  */
 static p2p_status
-write_folder(site_meeting *self, const p2p_swarm *swarm)
+add_files(site_meeting *self, const p2p_swarm *swarm, result_save *files)
 {
+    const site_folder *folder = &self->folder;
     size_t rank;
 
     P2P_TRY(p2p_swarm_rank_of(swarm, self->identity.public_key, &rank));
-    P2P_TRY(earlier_result_keep(self->folder.path, rank, earlier_result_stamp(self->folder.path).s));
+    P2P_TRY(earlier_result_keep(files, folder->path, rank, earlier_result_stamp(folder->path).s));
     self->run.allow_disclosure = self->node.site.allow_disclosure;
-    P2P_TRY(site_folder_record(&self->folder, swarm, &self->run));
-    P2P_TRY(certificate_write(self->folder.certificate, name_of(self), &self->identity, true));
-    return p2p_swarm_write(swarm, self->folder.swarm_file);
+    P2P_TRY(site_folder_record(folder, &files->save, swarm, &self->run));
+    P2P_TRY(certificate_save(&files->save, folder->certificate, name_of(self), &self->identity, true));
+    return p2p_swarm_save(swarm, &files->save, folder->swarm_file);
+}
+
+static p2p_status
+write_folder(site_meeting *self, const p2p_swarm *swarm)
+{
+    result_save files = { 0 };
+
+    return result_save_finish(&files, add_files(self, swarm, &files), "node");
 }
 
 /*

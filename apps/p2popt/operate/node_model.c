@@ -106,7 +106,7 @@ model_of(const node_outcome *o, const solved *s, const p2p_verdict_record *verdi
 }
 
 p2p_status
-node_model_write(const node_outcome *o, const char *folder)
+node_model_save(const node_outcome *o, p2p_save *save, const char *folder)
 {
     solved s = { 0 };
     p2p_status st = p2p_node_data(o->node) != NULL ? open_solved(&s, o) : P2P_OK;
@@ -114,7 +114,7 @@ node_model_write(const node_outcome *o, const char *folder)
     const model_output model = model_of(o, &s, &verdict);
 
     if (st == P2P_OK)
-        st = model_output_write_in(&model, folder);
+        st = model_output_save(&model, save, folder);
     close_solved(&s);
     return st;
 }

@@ -37,7 +37,7 @@ typedef struct {
  */
 void node_model_choose(node_outcome *outcome, const last_model *kept);
 /** Write FOLDER/model.json. The outcome must have a model. */
-p2p_status node_model_write(const node_outcome *outcome, const char *folder);
+p2p_status node_model_save(const node_outcome *outcome, p2p_save *save, const char *folder);
 /** Print the table of coefficients, if the outcome has a model with one. */
 void node_model_print(const node_outcome *outcome, FILE *out);
 /** Print the reasons of a slow run. */

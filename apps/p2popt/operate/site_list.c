@@ -38,6 +38,7 @@ read_certificate(listed_site *site, const char *file)
     zconfig_t *config;
     p2p_status st = P2P_OK;
 
+    P2P_TRY(p2p_save_recover(file));
     config = zconfig_load(file);
     site->file = file;
     if (config == NULL || !copy_key(site->key, zconfig_get(config, "/curve/public-key", "")))

@@ -3,7 +3,6 @@
 
 #include <stdbool.h>
 #include <string.h>
-#include <unistd.h>
 
 enum { PRINTED_MAX = 60, OTHER_LINES_MAX = 8 };
 
@@ -23,17 +22,15 @@ is_table(const char *path)
 
 /* CSV has no place for a note, so it must not show the last iterate of a run that has failed or was stopped. */
 p2p_status
-coefficient_table_write(const p2p_model *model, const char *folder)
+coefficient_table_save(const p2p_model *model, p2p_save *save, const char *folder)
 {
     const p2p_coefficient_table *table = p2p_model_statistics(model);
     char path[4200];
 
     snprintf(path, sizeof path, "%s/" COEFFICIENT_FILE, folder);
     if (table != NULL && p2p_model_describe(model)->end < P2P_END_STOPPED)
-        return p2p_coefficient_table_write(table, path);
-    if (is_table(path))
-        unlink(path);
-    return P2P_OK;
+        return p2p_coefficient_table_save(table, save, path);
+    return is_table(path) ? p2p_save_remove(save, path) : P2P_OK;
 }
 
 void

@@ -7,8 +7,8 @@
 
 #define COEFFICIENT_FILE "coefficients.csv"
 
-/** Write it in the folder. If the model has none, the table of an earlier model is removed. P2P_EIO. */
-p2p_status coefficient_table_write(const p2p_model *model, const char *folder);
+/** Add it to a save. If the model has none, the table of an earlier model is removed. P2P_EIO. */
+p2p_status coefficient_table_save(const p2p_model *model, p2p_save *save, const char *folder);
 void coefficient_table_print(const p2p_model *model, FILE *out);
 
 #endif

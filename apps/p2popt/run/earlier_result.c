@@ -7,9 +7,9 @@
 #include "common/owner_mark.h"
 #include "run/coefficient_table.h"
 
-#include <errno.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 enum { FOLDER_SIZE = 4200, NAME_SIZE = 48, PATH_SIZE = FOLDER_SIZE + NAME_SIZE };
 
@@ -20,20 +20,44 @@ has_file(const char *folder, const char *name)
     struct stat about;
 
     snprintf(path, sizeof path, "%s/%s", folder, name);
-    return stat(path, &about) == 0 && S_ISREG(about.st_mode);
+    return output_exists(path) && stat(path, &about) == 0 && S_ISREG(about.st_mode);
 }
 
 /* Nodes that share a folder also share model.json. The first of them moves it. */
 static p2p_status
-move(const char *folder, const char *aside, const char *name)
+add_move(p2p_save *save, const char *folder, const char *aside, const char *name)
 {
     char from[PATH_SIZE], to[PATH_SIZE];
 
-    if (!has_file(folder, name) || has_file(aside, name))
-        return P2P_OK;
     snprintf(from, sizeof from, "%s/%s", folder, name);
     snprintf(to, sizeof to, "%s/%s", aside, name);
-    return rename(from, to) == 0 || errno == ENOENT ? P2P_OK : p2p_fail(P2P_EIO, "%s: %s", to, strerror(errno));
+    if (!has_file(folder, name) || has_file(aside, name))
+        return P2P_OK;
+    P2P_TRY(p2p_save_copy(save, from, to));
+    return p2p_save_remove(save, from);
+}
+
+/* A save switches its folders in order, so `aside` has all files before `folder` loses any. NULL ends the names. */
+static p2p_status
+move(result_save *self, const char *folder, const char *aside, const char *const *names)
+{
+    P2P_TRY(output_folder(aside));
+    snprintf(self->aside, sizeof self->aside, "%s", aside);
+    for (; *names != NULL; names++)
+        P2P_TRY(add_move(&self->save, folder, aside, *names));
+    return P2P_OK;
+}
+
+p2p_status
+result_save_finish(result_save *self, p2p_status status, const char *command_name)
+{
+    const p2p_status st = p2p_save_finish(&self->save, status);
+
+    if (self->aside[0] != '\0' && st == P2P_OK)
+        fprintf(stderr, "p2popt %s: moved the previous result to %s\n", command_name, self->aside);
+    else if (self->aside[0] != '\0')
+        rmdir(self->aside); /* if it is still empty */
+    return st;
 }
 
 p2p_text
@@ -44,7 +68,7 @@ earlier_result_stamp(const char *folder)
     struct stat file;
 
     snprintf(path, sizeof path, "%s/model.json", folder);
-    if (stat(path, &file) == 0 && S_ISREG(file.st_mode))
+    if (output_exists(path) && stat(path, &file) == 0 && S_ISREG(file.st_mode))
         snprintf(stamp.s, sizeof stamp.s, "%llu %lld", (unsigned long long)file.st_ino, (long long)file.st_mtime);
     return stamp;
 }
@@ -57,7 +81,7 @@ has_model(const char *folder, const char *stamp)
 
 /* The last file of a run shows that the folder has a result. */
 p2p_status
-earlier_result_keep(const char *folder, size_t rank, const char *model)
+earlier_result_keep(result_save *self, const char *folder, size_t rank, const char *model)
 {
     char vector[NAME_SIZE], curve[NAME_SIZE], owner[NAME_SIZE], aside[FOLDER_SIZE];
     const char *const names[] = { "model.json", "model.npz", COEFFICIENT_FILE, curve, owner, vector, NULL };
@@ -74,17 +98,14 @@ earlier_result_keep(const char *folder, size_t rank, const char *model)
         snprintf(aside, sizeof aside, "%s/earlier-%u", folder, ++number);
         is_taken = moves_model && has_file(aside, "model.json") && !has_model(aside, model);
     } while (is_taken || has_file(aside, vector));
-    P2P_TRY(output_folder(aside));
-    for (const char *const *name = names; *name != NULL; name++)
-        P2P_TRY(move(folder, aside, *name));
-    fprintf(stderr, "p2popt node: moved the previous result to %s\n", aside);
-    return P2P_OK;
+    return move(self, folder, aside, names);
 }
 
 p2p_status
-earlier_result_keep_fuller(const char *folder, const failed_sites *failed)
+earlier_result_keep_fuller(result_save *self, const char *folder, const failed_sites *failed)
 {
-    static const char *const names[] = { "model.json", "model.npz", COEFFICIENT_FILE, "run.jsonl", "solution.npy" };
+    static const char *const names[] = { "model.json", "model.npz",    COEFFICIENT_FILE,
+                                         "run.jsonl",  "solution.npy", NULL };
     char path[FOLDER_SIZE];
     unsigned number = 0;
 
@@ -98,11 +119,7 @@ earlier_result_keep_fuller(const char *folder, const failed_sites *failed)
     do
         snprintf(path, sizeof path, "%s/earlier-%u", folder, ++number);
     while (has_file(path, "model.json"));
-    P2P_TRY(output_folder(path));
-    for (size_t k = 0; k < sizeof names / sizeof *names; k++)
-        P2P_TRY(move(folder, path, names[k]));
-    fprintf(stderr, "p2popt run: moved the previous result to %s\n", path);
-    return P2P_OK;
+    return move(self, folder, path, names);
 }
 
 /*
@@ -129,12 +146,10 @@ earlier_result_has_owner(const char *folder, size_t rank, const p2p_swarm *swarm
 }
 
 p2p_status
-earlier_result_set_owner(const char *folder, size_t rank, const p2p_swarm *swarm)
+earlier_result_set_owner(p2p_save *save, const char *folder, size_t rank, const p2p_swarm *swarm)
 {
     char name[NAME_SIZE];
 
     snprintf(name, sizeof name, "node-%zu", rank);
-    if (!owner_mark_write(folder, name, digest_of_continuous(rank, swarm)))
-        return p2p_fail(P2P_EIO, "%s/%s.owner: %s", folder, name, strerror(errno));
-    return P2P_OK;
+    return owner_mark_save(save, folder, name, digest_of_continuous(rank, swarm));
 }

@@ -2,11 +2,11 @@
 #ifndef LOCAL_RUN_H
 #define LOCAL_RUN_H
 
-#include "common/output_file.h"
 #include "common/site_weights.h"
 #include "common/summary.h"
 #include "run/failed_sites.h"
 #include "run/failure_reasons.h"
+#include "run/history_file.h"
 #include "run/last_model.h"
 #include "run/progress_line.h"
 #include "run/run_profile.h"
@@ -35,7 +35,7 @@ typedef struct {
     uint64_t skipped, clipped; /* minibatch gradients, from the final reports */
     web_page page;
     p2p_end end; /* for the page */
-    output_file rounds;
+    history_file rounds;
     last_model model;    /* the result if no node finishes the run */
     failed_sites lost;   /* processes that ended without a result */
     failed_sites failed; /* nodes that others could not reach. At the end, also the lost ones */

@@ -13,8 +13,9 @@ model_file(const char *path)
 {
     static char file[PATH_MAX];
 
-    return snprintf(file, sizeof file, "%s/model.json", path) < (int)sizeof file && access(file, F_OK) == 0 ? file
-                                                                                                            : path;
+    if (snprintf(file, sizeof file, "%s/model.json", path) >= (int)sizeof file)
+        return path;
+    return p2p_save_recover(file) != P2P_OK || access(file, F_OK) == 0 ? file : path;
 }
 
 double
@@ -74,7 +75,7 @@ model_output_write(const model_output *self, const char *path)
 }
 
 p2p_status
-model_output_write_in(const model_output *self, const char *folder)
+model_output_save(const model_output *self, p2p_save *save, const char *folder)
 {
     p2p_model *model = NULL;
     p2p_status st = make_model(&model, self);
@@ -82,9 +83,9 @@ model_output_write_in(const model_output *self, const char *folder)
 
     snprintf(path, sizeof path, "%s/model.json", folder);
     if (st == P2P_OK)
-        st = p2p_model_write(model, path);
+        st = coefficient_table_save(model, save, folder);
     if (st == P2P_OK)
-        st = coefficient_table_write(model, folder);
+        st = p2p_model_save(model, save, path);
     p2p_model_destroy(&model);
     return st;
 }

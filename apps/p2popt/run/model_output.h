@@ -19,8 +19,8 @@ double model_output_bound(p2p_end end, const p2p_verdict_record *verdict);
 const char *model_file(const char *path);
 
 p2p_status model_output_write(const model_output *self, const char *path);
-/** Write FOLDER/model.json, and the table of coefficients if the model has one. */
-p2p_status model_output_write_in(const model_output *self, const char *folder);
+/** Add FOLDER/model.json to a save, and the table of coefficients if the model has one. */
+p2p_status model_output_save(const model_output *self, p2p_save *save, const char *folder);
 /** Print the table of coefficients if the model has one, or the solution of a game from a file. */
 void model_output_print(const model_output *self, FILE *out);
 

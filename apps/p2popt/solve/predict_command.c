@@ -63,11 +63,13 @@ print_table(const job *self, FILE *out)
 static p2p_status
 write_table(const job *self)
 {
-    output_file file;
+    p2p_save save = { 0 };
+    FILE *stream;
+    const p2p_status st = p2p_save_open(&save, self->output, P2P_FILE_PLAIN, &stream);
 
-    P2P_TRY(output_begin_path(&file, self->output));
-    print_table(self, file.stream);
-    return output_commit(&file);
+    if (st == P2P_OK)
+        print_table(self, stream);
+    return p2p_save_finish(&save, st);
 }
 
 /* ---- the summary */

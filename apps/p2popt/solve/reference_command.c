@@ -207,7 +207,7 @@ describe(solution *s)
 
 /* A solution that is one matrix is written as one. */
 static p2p_status
-write_solution(const solution *s, const char *path)
+add_solution(const solution *s, p2p_save *save, const char *path)
 {
     p2p_array array = { .data = s->x, .rows = s->dim, .cols = 1, .axes = 1, .type = P2P_F64 };
     const p2p_layer *layers;
@@ -219,7 +219,7 @@ write_solution(const solution *s, const char *path)
         array.cols = layers[0].cols;
         array.axes = 2;
     }
-    return p2p_array_write(&array, path);
+    return p2p_array_save(&array, save, path);
 }
 
 static bool
@@ -242,24 +242,31 @@ model_of(const solution *s, const solve_request *r)
 }
 
 static p2p_status
-write_results(const solution *s, const solve_request *r)
+add_results(const solution *s, const solve_request *r, p2p_save *save)
 {
     const model_output model = model_of(s, r);
     struct stat about;
     char path[4200];
-    p2p_status vector;
+
+    if (ends_with(r->output, ".npy") || (stat(r->output, &about) == 0 && !S_ISDIR(about.st_mode)))
+        return add_solution(s, save, r->output);
+    P2P_TRY(output_folder(r->output));
+    snprintf(path, sizeof path, "%s/run.jsonl", r->output);
+    P2P_TRY(p2p_save_remove(save, path)); /* the progress of an earlier run does not belong to this model */
+    snprintf(path, sizeof path, "%s/solution.npy", r->output);
+    P2P_TRY(add_solution(s, save, path));
+    return model_output_save(&model, save, r->output);
+}
+
+static p2p_status
+write_results(const solution *s, const solve_request *r)
+{
+    const model_output model = model_of(s, r);
+    p2p_save save = { 0 };
 
     if (ends_with(r->output, ".json"))
         return model_output_write(&model, r->output);
-    if (ends_with(r->output, ".npy") || (stat(r->output, &about) == 0 && !S_ISDIR(about.st_mode)))
-        return write_solution(s, r->output);
-    P2P_TRY(output_folder(r->output));
-    snprintf(path, sizeof path, "%s/run.jsonl", r->output);
-    unlink(path); /* the progress of an earlier run does not belong to this model */
-    snprintf(path, sizeof path, "%s/solution.npy", r->output);
-    vector = write_solution(s, path);
-    P2P_TRY(model_output_write_in(&model, r->output));
-    return vector;
+    return p2p_save_finish(&save, add_results(s, r, &save));
 }
 
 /* The gradient need not vanish at the solution of a variational inequality, or with constraints or a regulariser. */

@@ -25,6 +25,7 @@
 #include <p2popt/internal/privacy.h>
 #include <p2popt/internal/problem_details.h>
 #include <p2popt/internal/reading.h>
+#include <p2popt/internal/save.h>
 #include <p2popt/internal/statistics.h>
 #include <p2popt/internal/suggestion.h>
 #include <p2popt/internal/swarm_details.h>

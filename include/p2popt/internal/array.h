@@ -2,6 +2,7 @@
 #ifndef P2POPT_ARRAY_H
 #define P2POPT_ARRAY_H
 
+#include <p2popt/internal/save.h>
 #include <p2popt/status.h>
 #include <p2popt/vector.h>
 #include <stddef.h>
@@ -21,6 +22,8 @@ P2P_API p2p_status p2p_array_read(p2p_array *out, const char *path);
 
 /** Write a vector (axes = 1) or a matrix of rows x cols entries to a .npy file atomically. Fails with P2P_EIO. */
 P2P_API p2p_status p2p_array_write(const p2p_array *array, const char *path);
+/** Like p2p_array_write, as a part of a save. */
+P2P_API p2p_status p2p_array_save(const p2p_array *array, p2p_save *save, const char *path);
 
 /** Free the data allocated by p2p_array_read and zero the struct. */
 P2P_API void p2p_array_clear(p2p_array *self);

@@ -4,6 +4,7 @@
 
 #include <p2popt/internal/aggregator_details.h>
 #include <p2popt/internal/objective.h>
+#include <p2popt/internal/save.h>
 #include <p2popt/internal/verdict_record.h>
 #include <p2popt/model.h>
 
@@ -102,6 +103,9 @@ P2P_API p2p_status p2p_model_take_rows(const p2p_model *self, const p2p_frame *f
  */
 P2P_API p2p_status p2p_model_predict_dense(const p2p_model *self, size_t rows, size_t features, const double *values,
                                            int wants_probabilities, p2p_prediction **out);
+
+/** Like p2p_model_write, as a part of a save. */
+P2P_API p2p_status p2p_model_save(const p2p_model *self, p2p_save *save, const char *path);
 
 #ifdef __cplusplus
 }

@@ -3,6 +3,7 @@
 #define P2POPT_STATISTICS_H
 
 #include <p2popt/internal/objective.h>
+#include <p2popt/internal/save.h>
 #include <p2popt/model.h>
 #include <stdio.h>
 
@@ -59,7 +60,7 @@ typedef struct {
 P2P_API const p2p_coefficient_table *p2p_model_statistics(const p2p_model *self);
 
 /** Write the terms to a CSV file atomically. Fails with P2P_EIO. */
-P2P_API p2p_status p2p_coefficient_table_write(const p2p_coefficient_table *self, const char *path);
+P2P_API p2p_status p2p_coefficient_table_save(const p2p_coefficient_table *self, p2p_save *save, const char *path);
 
 #define P2P_COEFFICIENT_LINE_MAX 256
 

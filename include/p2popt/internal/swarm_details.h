@@ -5,6 +5,7 @@
 #ifndef P2POPT_SWARM_DETAILS_H
 #define P2POPT_SWARM_DETAILS_H
 
+#include <p2popt/internal/save.h>
 #include <p2popt/internal/topology_details.h>
 #include <p2popt/problem.h>
 #include <p2popt/swarm.h>
@@ -33,6 +34,8 @@ p2p_is_exact_method(unsigned traits, int is_compressed)
  * @return P2P_OK; P2P_EINVAL if a node has no endpoint; P2P_EIO.
  */
 P2P_API p2p_status p2p_swarm_write(const p2p_swarm *self, const char *path);
+/** Like p2p_swarm_write, as a part of a save. */
+P2P_API p2p_status p2p_swarm_save(const p2p_swarm *self, p2p_save *save, const char *path);
 
 /**
  * Like p2p_swarm_write, but store the YAML in *text, which the caller releases with free().

@@ -70,15 +70,23 @@ p2p_array_read(p2p_array *out, const char *path)
 }
 
 p2p_status
-p2p_array_write(const p2p_array *array, const char *path)
+p2p_array_save(const p2p_array *array, p2p_save *save, const char *path)
 {
     p2pi_npy npy = { .rows = array->rows, .cols = array->cols, .axes = array->axes, .type = array->type };
-    p2pi_new_file file;
+    FILE *stream;
 
-    P2P_TRY(p2pi_file_begin(&file, path, P2PI_FILE_UMASK));
-    p2pi_npy_write(&npy, file.stream);
-    fwrite(array->data, p2p_dtype_size(array->type), array->rows * array->cols, file.stream);
-    return p2pi_file_commit(&file);
+    P2P_TRY(p2p_save_open(save, path, P2P_FILE_PLAIN, &stream));
+    p2pi_npy_write(&npy, stream);
+    fwrite(array->data, p2p_dtype_size(array->type), array->rows * array->cols, stream);
+    return P2P_OK;
+}
+
+p2p_status
+p2p_array_write(const p2p_array *array, const char *path)
+{
+    p2p_save save = { 0 };
+
+    return p2p_save_finish(&save, p2p_array_save(array, &save, path));
 }
 
 void

@@ -1,9 +1,9 @@
 /* Writing topologies: edge lists, DOT, GraphML. */
 #include "core/topology/schedule.h"
 
-#include "core/base/file.h"
 #include "core/base/text.h"
 
+#include <p2popt/internal/save.h>
 #include <p2popt/internal/topology_details.h>
 
 /* Returns true for a fixed directed graph. */
@@ -167,9 +167,11 @@ p2p_topology_print(const p2p_topology *self, p2p_topology_format format, FILE *s
 p2p_status
 p2p_topology_write(const p2p_topology *self, p2p_topology_format format, const char *path)
 {
-    p2pi_new_file file;
+    p2p_save save = { 0 };
+    FILE *stream;
+    const p2p_status st = p2p_save_open(&save, path, P2P_FILE_PLAIN, &stream);
 
-    P2P_TRY(p2pi_file_begin(&file, path, P2PI_FILE_UMASK));
-    p2p_topology_print(self, format, file.stream);
-    return p2pi_file_commit(&file);
+    if (st == P2P_OK)
+        p2p_topology_print(self, format, stream);
+    return p2p_save_finish(&save, st);
 }

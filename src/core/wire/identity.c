@@ -1,4 +1,5 @@
 /* CURVE key pairs in the certificate files of czmq. The reader supports the part of ZPL that these files use. */
+#include <p2popt/internal/save.h>
 #include <p2popt/node.h>
 
 #include "core/base/host.h"
@@ -125,6 +126,7 @@ p2p_identity_read(p2p_identity *out, const char *path)
     if (out == NULL || path == NULL)
         return p2pi_fail_null(__func__);
     memset(out, 0, sizeof *out);
+    P2P_TRY(p2p_save_recover(path));
     st = read_key_file(path, text, &mode);
     if (st == P2P_OK)
         st = parse_key_pair(out, path, text);

@@ -8,6 +8,8 @@
 #include "core/base/fail.h"
 #include "core/base/file.h"
 
+#include <p2popt/internal/save.h>
+
 #include <sodium.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -77,16 +79,18 @@ p2p_status
 p2pi_journal_save(const p2pi_journal *self)
 {
     const char *const texts[] = { FORMAT, self->subject, self->endpoint, self->promise != NULL ? self->promise : "" };
-    p2pi_new_file file;
+    p2p_save save = { 0 };
+    FILE *stream;
 
     if (self->path == NULL)
         return P2P_OK;
-    P2P_TRY(p2pi_file_begin(&file, self->path, 0600));
-    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
-        fwrite(texts[i], 1, strlen(texts[i]) + 1, file.stream);
-    if (self->guests != NULL)
-        fwrite(self->guests, 1, self->guests_len, file.stream);
-    return p2pi_file_commit(&file);
+    const p2p_status st = p2p_save_open(&save, self->path, P2P_FILE_PRIVATE, &stream);
+
+    for (size_t i = 0; st == P2P_OK && i < sizeof texts / sizeof *texts; i++)
+        fwrite(texts[i], 1, strlen(texts[i]) + 1, stream);
+    if (st == P2P_OK && self->guests != NULL)
+        fwrite(self->guests, 1, self->guests_len, stream);
+    return p2p_save_finish(&save, st);
 }
 
 /* Save a commitment to this proposal, or clear the commitment if it is NULL, unless nothing would change. */

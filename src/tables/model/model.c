@@ -17,7 +17,7 @@
 #include <p2popt/unstable/oracle.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
+#include <sys/stat.h>
 
 static p2p_status
 allocate(p2p_model **out)
@@ -204,56 +204,75 @@ take_file(p2p_model *self, const char *path)
     return p2pi_fail_context(st, "%s", path);
 }
 
+/* Returns true if the model has a file of arrays, and `path` is no longer the file that `before` describes. */
+static bool
+may_be_mixed(const p2p_model *self, const char *path, const struct stat *before)
+{
+    struct stat now;
+
+    if (self == NULL || json_object_get(self->document, "layers") == NULL || !S_ISREG(before->st_mode))
+        return false;
+    return p2p_save_recover(path) == P2P_OK && stat(path, &now) == 0 &&
+           (now.st_ino != before->st_ino || now.st_mtime != before->st_mtime);
+}
+
+/* A node in continuous mode may save a new model between the reading of the JSON file and of its arrays. */
 p2p_status
 p2p_model_read(p2p_model **out, const char *path)
 {
+    struct stat before;
     p2p_status st;
 
     if (out != NULL)
         *out = NULL;
     if (out == NULL || path == NULL)
         return p2pi_fail_null(__func__);
-    st = allocate(out);
-    if (st == P2P_OK)
-        st = take_file(*out, path);
+    do {
+        p2p_model_destroy(out);
+        if (stat(path, &before) != 0)
+            before = (struct stat){ 0 };
+        st = allocate(out);
+        if (st == P2P_OK)
+            st = take_file(*out, path);
+    } while (may_be_mixed(*out, path, &before));
     return finish(out, st);
 }
 
-/* Writes the JSON file, whose member "layers" names the array file `npz`, or is null if npz is NULL because writing
- * it failed. A name that is not valid UTF-8 cannot be stored. */
+/* Adds the JSON file, whose member "layers" names the array file `npz`. That name must be valid UTF-8. */
 static p2p_status
-write_document(const p2p_model *self, const char *path, const char *npz)
+save_document(const p2p_model *self, p2p_save *save, const char *path, const char *npz)
 {
-    const char *slash = npz != NULL ? strrchr(npz, '/') : NULL, *name = slash != NULL ? slash + 1 : npz;
+    const char *slash = strrchr(npz, '/');
     json_t *copy = json_copy(self->document);
     p2p_status st;
 
-    if (json_object_set_new(copy, "layers", npz != NULL ? json_string(name) : json_null()))
+    if (json_object_set_new(copy, "layers", json_string(slash != NULL ? slash + 1 : npz)))
         st = p2p_fail(P2P_EIO, "%s: cannot be written: out of memory, or the name is not UTF-8", path);
     else
-        st = p2pi_json_write(copy, path);
+        st = p2pi_json_save(copy, save, path);
     json_decref(copy);
     return st;
 }
 
-/* If one of the two files fails, the other must not be combined with a file of an earlier run. */
+p2p_status
+p2p_model_save(const p2p_model *self, p2p_save *save, const char *path)
+{
+    char npz[4104];
+    const size_t stem = p2pi_file_stem(path, ".json");
+
+    if (json_object_get(self->document, "layers") == NULL)
+        return p2pi_json_save(self->document, save, path);
+    snprintf(npz, sizeof npz, "%.*s.npz", (int)(stem > 0 ? stem : strlen(path)), path);
+    P2P_TRY(p2pi_predictor_save(&self->predictor, save, npz));
+    return save_document(self, save, path, npz);
+}
+
 p2p_status
 p2p_model_write(const p2p_model *self, const char *path)
 {
-    char npz[4104];
-    size_t stem;
-    p2p_status arrays, st;
+    p2p_save save = { 0 };
 
     if (self == NULL || path == NULL)
         return p2pi_fail_null(__func__);
-    if (json_object_get(self->document, "layers") == NULL)
-        return p2pi_json_write(self->document, path);
-    stem = p2pi_file_stem(path, ".json");
-    snprintf(npz, sizeof npz, "%.*s.npz", (int)(stem > 0 ? stem : strlen(path)), path);
-    arrays = p2pi_predictor_write(&self->predictor, npz);
-    st = write_document(self, path, arrays == P2P_OK ? npz : NULL);
-    if (st != P2P_OK && arrays == P2P_OK)
-        unlink(path);
-    P2P_TRY(st);
-    return arrays;
+    return p2p_save_finish(&save, p2p_model_save(self, &save, path));
 }

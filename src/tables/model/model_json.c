@@ -72,13 +72,10 @@ dump(const json_t *document, FILE *stream)
 }
 
 p2p_status
-p2pi_json_write(const json_t *document, const char *path)
+p2pi_json_save(const json_t *document, p2p_save *save, const char *path)
 {
-    p2pi_new_file file;
+    FILE *stream;
 
-    P2P_TRY(p2pi_file_begin(&file, path, P2PI_FILE_UMASK));
-    if (dump(document, file.stream))
-        return p2pi_file_commit(&file);
-    p2pi_file_abandon(&file);
-    return p2p_fail(P2P_ENOMEM, "%s: no memory", path);
+    P2P_TRY(p2p_save_open(save, path, P2P_FILE_PLAIN, &stream));
+    return dump(document, stream) ? P2P_OK : p2p_fail(P2P_ENOMEM, "%s: no memory", path);
 }

@@ -1,7 +1,6 @@
 /* Writes and reads the arrays of a model as a .npz file, which is a ZIP archive of .npy files (model_npz.h). */
 #include "tables/model/model_npz.h"
 
-#include "core/base/file.h"
 #include "tables/data/formats/npy_arrays.h"
 
 #include <errno.h>
@@ -54,24 +53,41 @@ write_member(zipFile zip, const char *name, const p2p_array *array)
     return ok && zipCloseFileInZip(zip) == ZIP_OK;
 }
 
-p2p_status
-p2pi_predictor_write(const p2pi_predictor *self, const char *path)
+/* minizip writes to a stream that belongs to the save, so it must neither open nor close a file. */
+static voidpf
+lend_stream(voidpf stream, const void *path, int mode)
 {
-    char name[NAME_SIZE];
-    p2pi_new_file file;
-    p2p_status st;
-    zipFile zip;
-    bool ok;
+    (void)path, (void)mode;
+    return stream;
+}
 
-    P2P_TRY(p2pi_file_begin(&file, path, P2PI_FILE_UMASK));
-    ok = (zip = zipOpen64(file.temporary[0] != '\0' ? file.temporary : file.path, APPEND_STATUS_CREATE)) != NULL;
+static int
+keep_stream(voidpf user, voidpf stream)
+{
+    (void)user, (void)stream;
+    return 0;
+}
+
+p2p_status
+p2pi_predictor_save(const p2pi_predictor *self, p2p_save *save, const char *path)
+{
+    zlib_filefunc64_def functions;
+    char name[NAME_SIZE];
+    FILE *stream;
+
+    P2P_TRY(p2p_save_open(save, path, P2P_FILE_PLAIN, &stream));
+    fill_fopen64_filefunc(&functions);
+    functions.zopen64_file = lend_stream;
+    functions.zclose_file = keep_stream;
+    functions.opaque = stream;
+    zipFile zip = zipOpen2_64(path, APPEND_STATUS_CREATE, NULL, &functions);
+    bool ok = zip != NULL;
+
     for (size_t i = 0; ok && i < self->count; i++)
         ok = write_member(zip, strcat(array_name(self, i, name), ".npy"), &self->arrays[i]);
     if (zip != NULL && zipClose(zip, NULL) == ZIP_OK && ok)
-        return p2pi_file_commit(&file);
-    st = p2p_fail(P2P_EIO, "%s: cannot be written: %s", path, strerror(errno));
-    p2pi_file_abandon(&file);
-    return st;
+        return P2P_OK;
+    return p2p_fail(P2P_EIO, "%s: cannot be written: %s", path, strerror(errno));
 }
 
 /* Finds the predictor's next array by name in the list a, and appends it as row-major doubles. */
@@ -105,6 +121,7 @@ p2pi_predictor_read(p2pi_predictor *self, const char *path)
 
     snprintf(input.path, sizeof input.path, "%s", path);
     snprintf(input.file, sizeof input.file, "%s", path);
+    P2P_TRY(p2p_save_recover(path));
     st = p2pi_arrays_of_npz(&list, &input);
     for (const p2pi_stored_array *a = list; a != NULL && st == P2P_OK; a = a->next)
         st = load_next_array(self, list, path);

@@ -1,6 +1,5 @@
 /* Formats a coefficient table as CSV or human-readable text. */
 #include "core/base/decimal.h"
-#include "core/base/file.h"
 #include "core/base/host.h"
 #include "core/base/text.h"
 
@@ -35,17 +34,17 @@ put_term(FILE *stream, const p2p_term *term)
 }
 
 p2p_status
-p2p_coefficient_table_write(const p2p_coefficient_table *self, const char *path)
+p2p_coefficient_table_save(const p2p_coefficient_table *self, p2p_save *save, const char *path)
 {
-    p2pi_new_file file;
+    FILE *stream;
 
     if (self == NULL || path == NULL)
         return p2pi_fail_null(__func__);
-    P2P_TRY(p2pi_file_begin(&file, path, P2PI_FILE_UMASK));
-    fputs("term,estimate,ratio,reference\n", file.stream);
+    P2P_TRY(p2p_save_open(save, path, P2P_FILE_PLAIN, &stream));
+    fputs("term,estimate,ratio,reference\n", stream);
     for (size_t k = 0; k < self->term_count; k++)
-        put_term(file.stream, &self->terms[k]);
-    return p2pi_file_commit(&file);
+        put_term(stream, &self->terms[k]);
+    return P2P_OK;
 }
 
 /* ---- text */

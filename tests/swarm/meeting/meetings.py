@@ -21,6 +21,7 @@ import traceback
 
 PATIENCE = 120
 AGREES = ("--yes", "--allow-disclosure")  # answers every question of a meeting
+COMMIT = ".p2popt-commit"  # the step with which a save of several files takes effect
 HOSTS = itertools.count(2)
 
 
@@ -347,7 +348,7 @@ def saved_consent():
 def lost_for_good():
     """A guest fails for good after its promise. The other sites follow the advice in their logs."""
     with Sites("abcd") as (a, b, lost, d):
-        lost.env = dict(FAULT="kill", FAULT_STEP="swarm.yaml:1")
+        lost.env = dict(FAULT="kill", FAULT_STEP=f"{COMMIT}:2")  # the key comes first
         a.invite()
         b.join(a.ticket(0), *AGREES)
         lost.join(a.ticket(1), *AGREES)
@@ -371,7 +372,7 @@ def second_swarm():
         have_model(a, b)
         first = b.read("t-model/model.json")
         a.start(*a.words, "--force")
-        b.env = dict(FAULT="kill", FAULT_STEP="model.json:2")  # the first step moves the old model
+        b.env = dict(FAULT="kill", FAULT_STEP=f"{COMMIT}:4")  # the key, the old model and the folder come first
         b.join(a.ticket(1), *AGREES, "--force")
         assert b.ends() < 0
         b.start()
@@ -385,7 +386,7 @@ def result_comes_first():
     """A guest is killed before it has written its model. The inviter stays to serve it, but writes its own model first."""
     with Sites("ab") as (a, b):
         a.invite("--nodes", "2")
-        b.env = dict(FAULT="kill", FAULT_STEP="model.json:1")
+        b.env = dict(FAULT="kill", FAULT_STEP=f"{COMMIT}:3")  # the key and the folder come first
         b.join(a.ticket(0), *AGREES)
         assert b.ends() < 0
         until(lambda: a.read("t-model/model.json"))
@@ -416,7 +417,9 @@ def failed_restart():
 def lost_decision():
     """The inviter fails between its decision and the cards. Its node then has the port of the meeting."""
     with Sites() as (a, b, c):
-        a.env = dict(FAULT="kill", FAULT_STEP="saved:7")  # two key files, two tickets, two guests, and the decision
+        a.env = dict(
+            FAULT="kill", FAULT_STEP="saved:8"
+        )  # three for the key, two tickets, two guests, and the decision
         a.invite()
         b.join(a.ticket(0), *AGREES)
         a.says("has agreed")
@@ -428,7 +431,7 @@ def lost_decision():
 
 def full_folder():
     with Sites() as (a, b, c):
-        c.env = dict(FAULT="full", FAULT_STEP="swarm.yaml:1")
+        c.env = dict(FAULT="full", FAULT_STEP=f"{COMMIT}:2")  # the key comes first
         a.invite()
         b.join(a.ticket(0), *AGREES)
         c.join(a.ticket(1), *AGREES)

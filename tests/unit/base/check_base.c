@@ -7,7 +7,7 @@ Suite *crc32_suite(void);
 Suite *decimal_suite(void);
 Suite *dense_suite(void);
 Suite *fail_suite(void);
-Suite *file_suite(void);
+Suite *save_suite(void);
 Suite *lanczos_suite(void);
 Suite *os_suite(void);
 Suite *random_suite(void);
@@ -20,7 +20,7 @@ Suite *version_suite(void);
 int
 main(void)
 {
-    Suite *suites[] = { random_suite(),  spec_suite(),    vector_suite(),    file_suite(),  array_suite(),
+    Suite *suites[] = { random_suite(),  spec_suite(),    vector_suite(),    save_suite(),  array_suite(),
                         decimal_suite(), lanczos_suite(), symmetric_suite(), fail_suite(),  units_suite(),
                         version_suite(), os_suite(),      crc32_suite(),     dense_suite(), assertion_suite() };
 

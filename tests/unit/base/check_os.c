@@ -5,6 +5,7 @@
 #include "core/base/os/os_wait.h"
 #include "runner.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <stdio.h>
@@ -110,34 +111,17 @@ START_TEST(each_reader_of_a_shared_file_begins_at_its_start)
 }
 END_TEST
 
-static int
-is_locked_for_a_child(const char *folder, long first, long count)
+/* A POSIX record lock would admit its own process, and would end with any descriptor of the file. */
+START_TEST(a_lock_belongs_to_its_descriptor)
 {
-    const pid_t child = fork();
-    int status;
+    char path[] = "/tmp/p2popt-lock-XXXXXX";
+    const int first = mkstemp(path), second = open(path, O_RDWR);
 
-    if (child == 0)
-        execl(p2pi_os_range_is_locked(open(folder, O_RDONLY), first, count) ? "/bin/true" : "/bin/false", "test",
-              (char *)NULL);
-    ck_assert(child > 0 && waitpid(child, &status, 0) == child);
-    return status == 0;
-}
-
-/*
- * Closing any descriptor of a file releases a traditional POSIX record lock. This lock, on bytes 10 to 14, must
- * stay.
- */
-START_TEST(a_lock_survives_other_descriptors_of_its_folder)
-{
-    char folder[] = "/tmp/p2popt-lock-XXXXXX", other[] = "/tmp/p2popt-lock-XXXXXX";
-    int fd;
-
-    ck_assert(mkdtemp(folder) != NULL && mkdtemp(other) != NULL);
-    ck_assert(!p2pi_os_lock_range(fd = open(folder, O_RDONLY), 10, 5));
-    close(open(folder, O_RDONLY));
-    ck_assert(is_locked_for_a_child(folder, 14, 1) && !is_locked_for_a_child(folder, 15, 1 << 30));
-    ck_assert(!is_locked_for_a_child(other, 14, 1));
-    ck_assert(close(fd) == 0 && rmdir(folder) == 0 && rmdir(other) == 0);
+    ck_assert(p2pi_os_try_lock(first));
+    close(open(path, O_RDONLY));
+    ck_assert(!p2pi_os_try_lock(second) && errno == EWOULDBLOCK);
+    ck_assert(close(first) == 0 && p2pi_os_try_lock(second));
+    ck_assert(close(second) == 0 && unlink(path) == 0);
 }
 END_TEST
 
@@ -219,9 +203,9 @@ os_suite(void)
     tcase_add_test(tc, a_watch_reports_each_descriptor_until_it_is_read);
     tcase_add_test(tc, a_new_connection_on_the_same_descriptor_has_another_id);
     tcase_add_test(tc, each_reader_of_a_shared_file_begins_at_its_start);
-    tcase_add_test(tc, a_lock_survives_other_descriptors_of_its_folder);
     tcase_add_loop_test(tc, the_smallest_quota_of_a_group_and_its_ancestors_counts, 0,
                         sizeof quotas / sizeof *quotas);
+    tcase_add_test(tc, a_lock_belongs_to_its_descriptor);
     suite_add_tcase(suite, tc);
     return suite;
 }

@@ -8,10 +8,10 @@ check_base_SOURCES = \
 	%D%/check_decimal.c \
 	%D%/check_dense.c \
 	%D%/check_fail.c \
-	%D%/check_file.c \
 	%D%/check_lanczos.c \
 	%D%/check_os.c \
 	%D%/check_random.c \
+	%D%/check_save.c \
 	%D%/check_spec.c \
 	%D%/check_symmetric.c \
 	%D%/check_units.c \

@@ -1,5 +1,6 @@
-/* Result files that appear whole or not at all. */
+/* Output folders, and the history that grows in them. */
 #include "common/output_file.h"
+#include "run/history_file.h"
 #include "runner.h"
 
 #include <errno.h>
@@ -28,45 +29,47 @@ remove_folder(void)
 
 START_TEST(a_file_appears_when_it_is_committed)
 {
-    output_file f;
+    p2p_save save = { 0 };
+    history_file f;
 
     ck_ok(output_folder("out"));
     ck_ok(output_folder("out"));
-    ck_ok(output_begin(&f, "out", "result"));
+    ck_ok(history_file_open(&f, "out", "result"));
     fputs("whole", f.stream);
     ck_assert_int_ne(access("out/result", F_OK), 0);
-    ck_ok(output_commit(&f));
+    ck_ok(history_file_close(&f));
+    ck_ok(p2p_save_finish(&save, history_file_save(&f, &save, f.path)));
     ck_assert_int_eq(access("out/result", F_OK), 0);
-    output_abandon(&f);
+    history_file_discard(&f);
     ck_assert_int_eq(access("out/result", F_OK), 0);
 }
 END_TEST
 
 START_TEST(an_abandoned_file_leaves_nothing)
 {
-    output_file f;
+    history_file f;
 
     ck_ok(output_folder("out"));
-    ck_ok(output_begin(&f, "out", "result"));
-    output_abandon(&f);
-    output_abandon(&f);
+    ck_ok(history_file_open(&f, "out", "result"));
+    history_file_discard(&f);
+    history_file_discard(&f);
     ck_assert_int_eq(rmdir("out"), 0);
 }
 END_TEST
 
 START_TEST(a_full_disk_is_told)
 {
-    output_file f;
+    history_file f;
     FILE *full = fopen("/dev/full", "w");
 
     if (full == NULL)
         return; /* a machine without it */
     ck_ok(output_folder("out"));
-    ck_ok(output_begin(&f, "out", "result"));
+    ck_ok(history_file_open(&f, "out", "result"));
     fclose(f.stream);
     f.stream = full;
     fputs("does not fit", f.stream);
-    ck_fails(output_commit(&f), P2P_EIO, "out/result: No space left on device");
+    ck_fails(history_file_close(&f), P2P_EIO, "out/result: No space left on device");
     ck_assert_int_ne(access("out/result", F_OK), 0);
 }
 END_TEST
@@ -74,18 +77,18 @@ END_TEST
 /* When the file is closed, errno no longer holds the error of the failed write. */
 START_TEST(a_disk_that_was_full_before_is_told)
 {
-    output_file f;
+    history_file f;
     FILE *full = fopen("/dev/full", "w");
 
     if (full == NULL)
         return;
-    ck_ok(output_begin(&f, ".", "result"));
+    ck_ok(history_file_open(&f, ".", "result"));
     fclose(f.stream);
     f.stream = full;
     fputs("lost\n", f.stream);
     ck_assert_int_ne(fflush(f.stream), 0);
     errno = EISDIR;
-    ck_fails(output_commit(&f), P2P_EIO, "result: the file is incomplete: is the disk full?");
+    ck_fails(history_file_close(&f), P2P_EIO, "result: the file is incomplete: is the disk full?");
 }
 END_TEST
 
@@ -100,10 +103,10 @@ END_TEST
 
 START_TEST(what_cannot_be_made_is_named)
 {
-    output_file f;
+    history_file f;
 
     ck_fails(output_folder("/dev/null/out"), P2P_EIO, "/dev/null/out: Not a directory");
-    ck_fails(output_begin(&f, "absent", "result"), P2P_EIO, "absent/result.part: No such file");
+    ck_fails(history_file_open(&f, "absent", "result"), P2P_EIO, "absent/result.part: No such file");
     ck_fails(output_folder("/dev/null"), P2P_EIO, "/dev/null: not a folder");
 }
 END_TEST

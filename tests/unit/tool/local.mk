@@ -14,7 +14,7 @@ check_tool_SOURCES = %D%/check_tool.c %D%/check_dashboard.c %D%/check_gof.c %D%/
 	apps/p2popt/operate/log_file.c apps/p2popt/operate/node_health.c apps/p2popt/run/site_waits.c apps/p2popt/run/site_work.c \
 	apps/p2popt/web/dashboard.c apps/p2popt/web/swarm_view.c \
 	apps/p2popt/common/child.c apps/p2popt/common/plot.c apps/p2popt/web/share_view.c \
-	apps/p2popt/common/output_file.c apps/p2popt/run/report_pipe.c
+	apps/p2popt/common/output_file.c apps/p2popt/run/history_file.c apps/p2popt/run/report_pipe.c
 check_tool_CPPFLAGS = $(unit_cppflags) $(tool_cppflags) -I$(top_srcdir)/apps/p2popt-lab
 check_tool_CFLAGS = $(unit_cflags) $(JANSSON_CFLAGS)
 check_tool_LDADD = libunit.la libp2popt.la libos.la $(JANSSON_LIBS) $(CHECK_LIBS)

@@ -7,10 +7,10 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <pthread.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -129,61 +129,11 @@ p2pi_os_shared_file_close(int fd, const char *path)
 
 #endif
 
-/* ---- locks. A folder can only have read locks. A test asks if a write lock would conflict. */
+/* ---- locks */
 
-#ifdef HAVE_OFD_LOCKS
-
-enum { SET_LOCK = F_OFD_SETLK, GET_LOCK = F_OFD_GETLK };
-
-static int
-apply(int fd, int command, struct flock *range)
-{
-    return fcntl(fd, command, range);
-}
-
-#else
-
-enum { SET_LOCK = F_SETLK, GET_LOCK = F_GETLK };
-
-static int root;
-
-static void
-open_root(void)
-{
-    root = open("/", O_RDONLY | O_CLOEXEC);
-}
-
-/*
- * A process loses its POSIX locks when it closes any descriptor of the folder, as it does after each fsync. The locks
- * are therefore on the root folder, at a position that is a hash of the device and the inode.
- */
-static int
-apply(int fd, int command, struct flock *range)
-{
-    static pthread_once_t once = PTHREAD_ONCE_INIT;
-    const uint64_t mix = 0x9e3779b97f4a7c15;
-    struct stat about;
-
-    if (pthread_once(&once, open_root) != 0 || fstat(fd, &about) != 0)
-        return -1;
-    range->l_start += (off_t)(((uint64_t)about.st_dev * mix + about.st_ino) * mix >> 33 << 31);
-    return fcntl(root, command, range);
-}
-
-#endif
-
+/* A POSIX record lock belongs to the process, so it would not keep out another thread. */
 bool
-p2pi_os_range_is_locked(int fd, long first, long count)
+p2pi_os_try_lock(int fd)
 {
-    struct flock other = { .l_type = F_WRLCK, .l_whence = SEEK_SET, .l_start = first, .l_len = count };
-
-    return apply(fd, GET_LOCK, &other) == 0 && other.l_type != F_UNLCK;
-}
-
-bool
-p2pi_os_lock_range(int fd, long first, long count)
-{
-    struct flock own = { .l_type = F_RDLCK, .l_whence = SEEK_SET, .l_start = first, .l_len = count };
-
-    return apply(fd, SET_LOCK, &own) == 0 && p2pi_os_range_is_locked(fd, first, count);
+    return flock(fd, LOCK_EX | LOCK_NB) == 0;
 }

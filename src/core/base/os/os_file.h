@@ -32,15 +32,9 @@ int p2pi_os_shared_file(char *path, size_t cap);
 void p2pi_os_shared_file_close(int fd, const char *path);
 
 /**
- * Take a shared lock on a range of the first 2^31 bytes of a folder. The descriptor must stay open until the process
- * ends.
- *
- * @return as p2pi_os_range_is_locked.
+ * Lock a file that is open for writing, until the descriptor is closed. Returns false and sets errno to EWOULDBLOCK if
+ * another descriptor has the lock, or to another value if the file system has no locks.
  */
-bool p2pi_os_lock_range(int fd, long first, long count);
-/**
- * Returns true if another process has a lock within the range. False if none has, or if the file system has no locks.
- */
-bool p2pi_os_range_is_locked(int fd, long first, long count);
+bool p2pi_os_try_lock(int fd);
 
 #endif

@@ -9,6 +9,8 @@
 #include "core/base/file.h"
 #include "core/node/state/zero_blocks.h"
 
+#include <p2popt/internal/save.h>
+
 #include <errno.h>
 #include <p2popt/version.h>
 #include <sodium.h>
@@ -103,26 +105,25 @@ p2pi_checkpoint_previous(char previous[P2PI_CHECKPOINT_PATH], const char *path)
     return P2P_OK;
 }
 
+/* `path` has a checkpoint at every moment, and both files stay as they are unless the new one is on the disk. */
 p2p_status
 p2pi_checkpoint_save(const p2pi_checkpoint *self, const char *path, uint32_t round)
 {
     char previous[P2PI_CHECKPOINT_PATH];
-    const char *why;
-    p2pi_new_file file;
-    p2p_status st;
+    p2p_save save = { .is_stepwise = 1 };
+    FILE *stream = NULL;
+    p2p_status st = p2pi_checkpoint_previous(previous, path);
 
-    P2P_TRY(p2pi_checkpoint_previous(previous, path));
-    P2P_TRY(p2pi_file_begin(&file, path, 0600));
-    write_file(self, file.stream, round);
-    /* Rotate the old file only once the new one is safely on disk. */
-    if ((why = p2pi_file_sync(&file)) == NULL && rename(path, previous) != 0 && errno != ENOENT)
-        why = strerror(errno);
-    if (why != NULL) {
-        st = p2p_fail(P2P_EIO, "%s: no checkpoint of round %u: %s", path, (unsigned)round, why);
-        p2pi_file_abandon(&file);
-        return st;
-    }
-    return p2pi_file_commit(&file);
+    if (st == P2P_OK)
+        st = p2p_save_copy(&save, path, previous);
+    if (st == P2P_OK)
+        st = p2p_save_open(&save, path, P2P_FILE_PRIVATE, &stream);
+    if (st == P2P_OK)
+        write_file(self, stream, round);
+    st = p2p_save_finish(&save, st);
+    if (st == P2P_OK)
+        return P2P_OK;
+    return p2pi_fail_context(st, "no checkpoint of round %u", (unsigned)round);
 }
 
 /* ---- reading */

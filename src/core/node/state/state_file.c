@@ -9,6 +9,8 @@
 #include "core/base/fail.h"
 #include "core/base/file.h"
 
+#include <p2popt/internal/save.h>
+
 #include <math.h>
 #include <stdlib.h>
 
@@ -19,7 +21,7 @@ static const uint8_t magic_and_version[12] = { 'p', '2', 'p', 's', 't', 'a', 't'
 /* ---- writing */
 
 typedef struct {
-    p2pi_new_file file;
+    FILE *stream;
     uint32_t sum;
 } summed_file;
 
@@ -29,7 +31,7 @@ put(summed_file *out, const void *bytes, size_t len)
 {
     if (len == 0)
         return;
-    fwrite(bytes, 1, len, out->file.stream);
+    fwrite(bytes, 1, len, out->stream);
     out->sum = p2pi_crc32(out->sum, bytes, len);
 }
 
@@ -40,12 +42,12 @@ put_uint(summed_file *out, uint64_t value, size_t width)
     put(out, &value, width);
 }
 
-p2p_status
-p2pi_state_file_write(const p2pi_continuous_state *state, const char *path)
+static p2p_status
+add_state(const p2pi_continuous_state *state, p2p_save *save, const char *path)
 {
     summed_file out = { .sum = 0 };
 
-    P2P_TRY(p2pi_file_begin(&out.file, path, 0600));
+    P2P_TRY(p2p_save_open(save, path, P2P_FILE_PRIVATE, &out.stream));
     put(&out, magic_and_version, sizeof magic_and_version);
     put_uint(&out, state->name, 8);
     put_uint(&out, state->time, 8);
@@ -59,7 +61,15 @@ p2pi_state_file_write(const p2pi_continuous_state *state, const char *path)
     put_uint(&out, state->model.dim, 8);
     put(&out, state->model.data, state->model.dim * sizeof(double));
     put_uint(&out, out.sum, SUM);
-    return p2pi_file_commit(&out.file);
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_state_file_write(const p2pi_continuous_state *state, const char *path)
+{
+    p2p_save save = { 0 };
+
+    return p2p_save_finish(&save, add_state(state, &save, path));
 }
 
 /* ---- reading */
