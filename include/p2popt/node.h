@@ -225,7 +225,7 @@ typedef void p2p_health_fn(void *user, const struct p2p_health *health, const p2
 /** Whether a node resumes from a checkpoint. */
 typedef enum {
     P2P_RESUME_NEVER, /* start at round 0 */
-    P2P_RESUME,       /* use the latest round that all nodes saved; P2P_EIO if this node has no checkpoint */
+    P2P_RESUME,       /* use the newest round that the swarm can; P2P_EIO if this node has no checkpoint */
     P2P_RESUME_IF_ANY /* the same, but without a checkpoint, join the nodes that resume or start at round 0 */
 } p2p_resume;
 

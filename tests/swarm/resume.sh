@@ -171,6 +171,59 @@ damaged() {
 }
 check "a damaged one is told of, and the one before is used by all" damaged
 
+# The swarm goes back to round 20, and stops twice before it has passed round 30.
+keeps_newer() {
+    saved && rm saved/node-2.checkpoint && cp -r saved newer || return 1
+    for last in 25 30; do
+        run $common --transport sim --rounds $last --tolerance 0 --checkpoint saved --checkpoint-every 2 --resume >saved.json &&
+            diff -r newer saved || return 1
+    done
+    resumed || return 1
+    is "$(round_of saved/node-0.checkpoint) $(round_of saved/node-2.checkpoint)" "40 40" rounds
+}
+check "newer checkpoints stay until a later one exists" keeps_newer
+
+# behind RANK OPTION...: the files of this rank are from round 2, and those of the others from rounds 6 and 8.
+behind() {
+    rank=$1
+    shift
+    set -- --transport sim --problem logistic:lambda=1e-2 --data sample:heart --tolerance 1e-12 --checkpoint behind \
+        --checkpoint-every 2 --resume=auto "$@"
+    rm -rf behind older && ! run "$@" --rounds 2 >behind.json && cp -r behind older || return 1
+    ! run "$@" --rounds 8 >behind.json && rm behind/node-$rank.checkpoint* || return 1
+    cp older/node-$rank.checkpoint behind || return 1
+    run "$@" --rounds 5000 --tolerance 1e-9 --log-level notice >behind.json 2>behind.err || { cat behind.err; return 1; }
+    said behind.json '"outcome": "converged"' || return 1
+    is "$(grep -c "resuming from round 8" behind.err)" 3 "sites that resume" &&
+        said behind.err "covers 2 rounds, so it rejoins the nodes that resume from round 8"
+}
+check "a site with old checkpoints does not set the swarm back" behind 2 --topology ring --method cold
+check "nor does the middle of a path" behind 1 --topology path --method acold
+check "nor does the root of a star" behind 0 --topology star --method ef21 --compressor topk:k=50%
+check "nor does a site of the default method" behind 0
+
+site() {
+    rm -f "site-$1.err"
+    "$P2POPT" node --swarm sites/local.yaml --key "sites/node-$1.cert_secret" --checkpoint crashed --checkpoint-every 20 \
+        --resume=auto --output "site-$1" >/dev/null 2>"site-$1.err" &
+    track "$1"
+}
+# Node 2 crashes early. The others train on until they pause for its return, and are then shut down.
+crashed() {
+    "$P2POPT" init --nodes 3 --output sites --data sample:heart --problem mlp:hidden=4 --rounds 1000 --round-duration 5ms >hints &&
+        sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/site\1|" sites/swarm.yaml >sites/local.yaml || return 1
+    site 0 && site 1 && site 2
+    wait_for 60 test -s crashed/node-2.checkpoint && kill_and_wait $pid2 || return 1
+    wait_for 90 grep "waiting for the return" site-0.err && wait_for 90 grep "waiting for the return" site-1.err || return 1
+    kill $pid0 $pid1 && ends $pid0 60 && ends $pid1 60
+    reached=$(round_of crashed/node-0.checkpoint.partial) || return 1
+    site 0 && site 1 && site 2
+    expect_exit 0 $pid0 $pid1 $pid2 || { cat site-?.err; return 1; }
+    [ "$(sed -n "s/.*resuming from round //p" site-0.err site-1.err | sort -n | head -n 1)" -ge "$reached" ] &&
+        said site-2.err "so it rejoins the nodes that resume"
+}
+check "a swarm keeps the rounds that it has run without a site" crashed
+
 nothing() {
     saved || return 1
     rm saved/node-1.checkpoint* || return 1

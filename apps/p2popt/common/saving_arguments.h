@@ -10,7 +10,7 @@ enum { OPTION_CHECKPOINT = 600, OPTION_CHECKPOINT_EVERY, OPTION_RESUME, OPTION_S
 /** The first two rows continue the current group. */
 #define SAVING_OPTIONS \
     { "checkpoint", OPTION_CHECKPOINT, "DIR", "folder in which the state is saved, so that the run can be resumed" }, \
-    { "resume", OPTION_RESUME, "[auto]", "resume from the latest round for which every node has a checkpoint; auto starts at round 0 if no node has one" }, \
+    { "resume", OPTION_RESUME, "[auto]", "resume from the newest checkpoints of the swarm; auto starts at round 0 if no node has one" }, \
     OPTION_GROUP(GROUP_FAILURES), \
     { "checkpoint-every", OPTION_CHECKPOINT_EVERY, "N", "rounds between checkpoints; 0 saves only at the end [a tenth of the rounds, at most 1000]" }
 #define START_OPTION { "warm-start", OPTION_START, "MODEL", "use this model.json as the initial point; its columns and scaling may differ" }

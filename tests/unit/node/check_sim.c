@@ -595,28 +595,24 @@ is_saved(const char *name)
 
 /*
  * Checkpoints are written every 20 rounds, and node 3 crashes in round 50, so the last complete set is that of round
- * 40. A swarm that resumes must prefer it to the later partial ones, and then match an undisturbed run bit for bit.
+ * 40. The others go on to round 300. The swarm must resume from there, and reach the optimum of all nodes.
  */
-START_TEST(all_resume_from_the_last_round_with_all)
+START_TEST(a_failed_node_rejoins_the_newest_round)
 {
     p2p_swarm *s = swarm_of(8, KEYS("rounds=300"));
     p2pi_sim_run *run = start_saving(s, P2P_RESUME_NEVER);
-    outcome whole;
 
     run_until(run, 3, 50);
     p2pi_sim_run_kill(run, 3);
     finish_saving(run, s);
     ck_log(&out, "exclude the failed nodes; the complete checkpoint of round 40 is kept");
     ck_assert(is_saved("node-0.checkpoint.partial"));
-    s = swarm_of(8, KEYS("rounds=200"));
+    s = swarm_of(8, KEYS("rounds=2000"));
     finish_saving(start_saving(s, P2P_RESUME), s);
-    ck_log(&out, "resuming from round 40");
+    ck_log(&out, "resuming from round 300");
+    ck_log(&out, "covers 40 rounds, so it rejoins the nodes that resume from round 300");
     ck_assert(!is_saved("node-0.checkpoint.partial"));
-    s = swarm_of(8, KEYS("rounds=200"));
-    ck_ok(simulate(s, &usual, &whole));
-    for (size_t i = 0; i < 8; i++)
-        ck_assert_mem_eq(out.x[i], whole.x[i], sizeof whole.x[i]);
-    p2p_swarm_destroy(&s);
+    expect_all(8, P2P_END_ROUNDS, 1e-6);
 }
 END_TEST
 
@@ -1018,7 +1014,7 @@ sim_suite(void)
     suite_add_tcase(suite, faults);
     tcase_set_timeout(saving, 60);
     tcase_add_checked_fixture(saving, make_folder, clear_folder);
-    tcase_add_test(saving, all_resume_from_the_last_round_with_all);
+    tcase_add_test(saving, a_failed_node_rejoins_the_newest_round);
     tcase_add_test(saving, halves_resume_as_one_swarm);
     suite_add_tcase(suite, saving);
     return suite;

@@ -19,6 +19,9 @@ enum { WHOLE, PARTIAL = 2, FILES = 4 };
 /* By default, a run saves at least USUAL_COUNT times, and at least every USUAL_PERIOD_MAX rounds. */
 enum { USUAL_COUNT = 10, USUAL_PERIOD_MAX = 1000 };
 
+/* A proposal counts the rounds that a node would repeat in units of 1 / REPEATED_MAX. A double holds that exactly. */
+enum { REPEATED_MAX = 1 << 20 };
+
 static const char digest_name[] = "digest of the rows";
 
 /* The state of an edge in a checkpoint. */
@@ -29,6 +32,7 @@ struct p2pi_checkpoints {
     uint32_t every;       /* rounds between checkpoints; 0: the default; UINT32_MAX: only at the end */
     bool may_join;        /* P2P_RESUME_IF_ANY: without a file, the node joins the nodes that resume */
     uint32_t last, whole; /* rounds of the last checkpoint and of the last whole one; 0: none */
+    uint32_t reached;     /* round of the newest checkpoint in the swarm, if it has resumed from an earlier one */
     unsigned whole_ones;  /* whole checkpoints since the last partial one */
     uint64_t failures;    /* consecutive failures to write */
     double written_at;    /* NaN: never */
@@ -201,13 +205,19 @@ advise(const p2pi_checkpoints *self)
                   self->last, with_all);
 }
 
+static uint32_t
+usual_period(const p2pi_checkpoints *self)
+{
+    const int64_t share = self->node->values->rounds / USUAL_COUNT;
+
+    return (uint32_t)fmax(1, fmin((double)share, USUAL_PERIOD_MAX));
+}
+
 /* Returns the number of rounds between two periodic checkpoints. */
 static uint32_t
 period_of(const p2pi_checkpoints *self)
 {
-    const int64_t share = self->node->values->rounds / USUAL_COUNT;
-
-    return self->every > 0 ? self->every : (uint32_t)fmax(1, fmin((double)share, USUAL_PERIOD_MAX));
+    return self->every > 0 ? self->every : usual_period(self);
 }
 
 /*
@@ -228,6 +238,9 @@ is_periodic(const p2pi_checkpoints *self)
 /*
  * Returns true if a checkpoint is due after this round. A straggler omits a periodic one if its `lag` is a period or
  * more. After a failure, advice on resuming is logged instead.
+ *
+ * Rounds that the swarm repeats are not saved. A new file would displace a later one, and might not fit the files that
+ * the neighbours still have of that round. Test: "newer checkpoints stay until a later one exists".
  */
 bool
 p2pi_checkpoints_due(const p2pi_checkpoints *self, p2p_end end, uint32_t lag)
@@ -235,6 +248,8 @@ p2pi_checkpoints_due(const p2pi_checkpoints *self, p2p_end end, uint32_t lag)
     if (self != NULL && end == P2P_END_FAILED && self->last > 0)
         advise(self);
     if (self == NULL || end == P2P_END_FAILED || self->node->round == self->last)
+        return false;
+    if (self->reached > 0 && self->node->round <= self->reached)
         return false;
     return end != P2P_END_NONE || (is_periodic(self) && lag < period_of(self));
 }
@@ -324,26 +339,37 @@ follows_others(const p2pi_checkpoints *self)
 }
 
 /*
- * Append two values to the start-up proposal: the newest saved round, and whether the node is resuming. The agreement
- * takes the maximum, so the newest round proposed as a positive number wins, or else the oldest of the negated ones.
- * A site that has lost its files must not block the swarm, so it proposes a value that never wins. Test: "a site
- * without its checkpoint joins the sites that resume".
+ * Returns the number of rounds that the node would repeat to let all nodes resume from one round. Nodes that are
+ * killed together may be one periodic checkpoint apart. Any larger difference, or a change between whole and partial
+ * checkpoints, shows that the swarm had gone on without a node.
  */
-void
-p2pi_checkpoints_propose(const p2pi_checkpoints *self, bool prefers_newest, p2pi_numbers *own)
+static uint32_t
+repeatable_rounds(const p2pi_checkpoints *self)
 {
     const uint32_t newest = p2pi_checkpoints_newest(self);
-    bool can_go_back = false;
+    const size_t kind = self->found[WHOLE] == newest ? WHOLE : PARTIAL, other = PARTIAL - kind;
+    const uint32_t previous = self->found[kind + 1];
 
-    for (size_t i = 0; self != NULL && i < FILES; i++)
-        can_go_back |= self->found[i] > 0 && self->found[i] < newest;
-    if (follows_others(self))
-        own->values[own->count++] = -(double)P2PI_NEVER;
-    else if (newest == 0 || (prefers_newest && !can_go_back))
-        own->values[own->count++] = newest;
-    else
-        own->values[own->count++] = -(double)newest;
-    own->values[own->count++] = newest > 0;
+    if (self->every == UINT32_MAX || previous == 0 || previous < self->found[other])
+        return 0;
+    return newest - previous < REPEATED_MAX ? newest - previous : 0;
+}
+
+/*
+ * The agreement takes maxima. The first value is the negated newest round of the node, so it yields the round of the
+ * node that is furthest behind. A site that has lost its files must not block the swarm, so it proposes a value that
+ * never wins. Test: "a site without its checkpoint joins the sites that resume".
+ *
+ * The second value is the newest round, less a fraction that counts the repeatable rounds. It yields both numbers of
+ * the node that is furthest ahead.
+ */
+void
+p2pi_checkpoints_propose(const p2pi_checkpoints *self, p2pi_numbers *own)
+{
+    const uint32_t newest = p2pi_checkpoints_newest(self);
+
+    own->values[own->count++] = 0.0 - (follows_others(self) ? P2PI_NEVER : newest);
+    own->values[own->count++] = newest > 0 ? newest - (double)repeatable_rounds(self) / REPEATED_MAX : 0;
 }
 
 /* A new run must not replace the files of an earlier one. A node that joins a running swarm may. */
@@ -364,26 +390,45 @@ check_unused(const p2pi_checkpoints *self)
  * from p2pi_checkpoints_propose.
  */
 p2p_status
-p2pi_checkpoints_choose(const p2pi_checkpoints *self, uint32_t rank, const p2pi_numbers *agreed, uint32_t *round)
+p2pi_checkpoints_choose(p2pi_checkpoints *self, uint32_t rank, const p2pi_numbers *agreed, uint32_t *round)
 {
-    const double named = fabs(agreed->values[agreed->count - 2]);
+    const double behind = ceil(fabs(agreed->values[agreed->count - 2])), ahead = agreed->values[agreed->count - 1];
+    const double newest = ceil(ahead), repeatable = (newest - ahead) * REPEATED_MAX;
     const bool resumes = p2pi_checkpoints_newest(self) > 0;
 
     *round = 0;
     /* No node has a checkpoint to resume from, so this is a new run. */
-    if (agreed->values[agreed->count - 1] <= 0)
+    if (ahead <= 0)
         return check_unused(self);
-    if (named >= P2PI_NEVER)
+    if (fmax(behind, newest) >= P2PI_NEVER)
         return p2p_fail(P2P_EPROTO, "node %u: the others resume from round %g: expected a whole number below %u",
-                        rank, named, P2PI_NEVER);
-    /*
-     * Round 0 wins if some node starts afresh and does not follow the others, because its 0 exceeds every negated
-     * round.
-     */
-    if ((*round = (uint32_t)ceil(named)) == 0 || !(resumes || follows_others(self)))
+                        rank, fmax(behind, newest), P2PI_NEVER);
+    /* A node that starts afresh, and does not follow the others, is at round 0. */
+    if (behind == 0 || !(resumes || follows_others(self)))
         return p2p_fail(P2P_EREFUSED, "node %u: some nodes of the swarm resume and others do not: this one %s", rank,
                         resumes ? "does" : "does not");
+    /* With a straggler timeout, each node continues from its own newest round. */
+    const bool goes_back = behind < newest && newest - behind <= repeatable && !self->node->skips_stragglers;
+
+    *round = (uint32_t)(goes_back ? behind : newest);
+    self->reached = goes_back ? (uint32_t)newest : 0;
     return P2P_OK;
+}
+
+bool
+p2pi_checkpoints_is_far_behind(const p2pi_checkpoints *self, uint32_t round)
+{
+    const uint32_t newest = p2pi_checkpoints_newest(self);
+
+    if (newest == 0 || newest >= round)
+        return false;
+    return round - newest > usual_period(self) && (self->every == UINT32_MAX || round - newest > self->every);
+}
+
+bool
+p2pi_checkpoints_is_ahead(const p2pi_checkpoints *self, uint32_t round)
+{
+    return p2pi_checkpoints_newest(self) > round && p2pi_checkpoints_newest(self) > self->reached;
 }
 
 /* A whole checkpoint takes precedence over a partial one of the same round. */
@@ -435,10 +480,6 @@ p2pi_checkpoints_load(p2pi_checkpoints *self, uint32_t round)
     P2P_TRY(st);
     self->whole = which < PARTIAL ? round : 0;
     self->whole_ones = which < PARTIAL;
-    /* Later checkpoints belong to an abandoned run. They would not fit the files that the neighbours write next. */
-    for (size_t i = 0; i < FILES; i++)
-        if (self->found[i] > round)
-            unlink(self->path[i]);
     return P2P_OK;
 }
 

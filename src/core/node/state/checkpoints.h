@@ -1,10 +1,10 @@
 /*
  * Coordinated checkpointing: decides when a node saves its state, and which checkpoint it resumes from. A swarm can
- * resume only from a round that all its nodes have saved, but a node can fail at any moment, so one file per node is
- * not enough.
+ * resume exactly only from a round that all its nodes have saved, but a node can fail at any moment, so one file
+ * per node is not enough.
  *
  * A checkpoint is "whole" if all nodes took part in its round, and "partial" otherwise. The last two of each kind are
- * kept, so the swarm can resume either with all nodes or without the failed ones.
+ * kept. The swarm resumes from its newest round or the one before, and a node that is further behind rejoins it.
  *
  * This component is NULL if the node has no checkpoint folder.
  */
@@ -59,15 +59,21 @@ void p2pi_checkpoints_save(p2pi_checkpoints *self, bool whole);
 
 /** Round of the newest checkpoint from which the node can resume; 0: it does not resume. */
 uint32_t p2pi_checkpoints_newest(const p2pi_checkpoints *self);
+/** Append two values to the start-up proposal, which describe the checkpoints of this node. */
+void p2pi_checkpoints_propose(const p2pi_checkpoints *self, p2pi_numbers *own);
 /**
- * Append two values to the start-up proposal: the newest saved round, and whether the node is resuming. The oldest
- * proposed round wins, because the other nodes also keep an earlier file. With `prefers_newest`, a node that has no
- * earlier file makes the newest round win instead.
+ * Get the round at which the swarm begins from the agreed numbers. This is the newest round of any node, or the one
+ * before it if that lets all nodes resume exactly. P2P_EREFUSED, P2P_EPROTO.
  */
-void p2pi_checkpoints_propose(const p2pi_checkpoints *self, bool prefers_newest, p2pi_numbers *own);
-/** Get the round at which the swarm begins from the agreed numbers. P2P_EREFUSED, P2P_EPROTO. */
-p2p_status p2pi_checkpoints_choose(const p2pi_checkpoints *self, uint32_t rank, const p2pi_numbers *agreed,
+p2p_status p2pi_checkpoints_choose(p2pi_checkpoints *self, uint32_t rank, const p2pi_numbers *agreed,
                                    uint32_t *round);
+/** Returns true if the node has checkpoints, and the newest is more than one period before this round. */
+bool p2pi_checkpoints_is_far_behind(const p2pi_checkpoints *self, uint32_t round);
+/**
+ * Returns true if the node has a checkpoint after the chosen round of which the others do not know. A robust agreement
+ * ignores the newest rounds, because they may be lies.
+ */
+bool p2pi_checkpoints_is_ahead(const p2pi_checkpoints *self, uint32_t round);
 /** Returns true if the node has found a checkpoint of this round at its start. */
 bool p2pi_checkpoints_has(const p2pi_checkpoints *self, uint32_t round);
 /** Bytes of an array in the checkpoint of a round; 0: there is none. */
