@@ -52,9 +52,10 @@ check "workers end without their hub, and say what to go on from" hub_dies
 
 # round_of CHECKPOINT: print its round, which is stored at offset 24.
 round_of() { od -An -tu4 -j24 -N4 "$1" | tr -d ' '; }
-# The new hub has a different address and key, which the others learn from a new configuration. All four nodes resume
-# from the last round that they have in common, so the result must equal that of an uninterrupted run.
+# The new hub has a different address and key, which the others learn from a new configuration. Without the checkpoints
+# that lack node 3, all four nodes resume from a common round, so the result must equal that of an uninterrupted run.
 goes_on() {
+    rm saved/*.checkpoint.partial* || return 1
     "$P2POPT" keygen other.cert >other.key && mv other.cert_secret first/node-0.cert_secret || return 1
     last=$((($(round_of saved/node-0.checkpoint) + 100)))
     awk -v key="$(cat other.key)" -v work="$work" -v last="$last" '

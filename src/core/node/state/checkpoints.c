@@ -341,14 +341,17 @@ follows_others(const p2pi_checkpoints *self)
 /*
  * Returns the number of rounds that the node would repeat to let all nodes resume from one round. Nodes that are
  * killed together may be one periodic checkpoint apart. Any larger difference, or a change between whole and partial
- * checkpoints, shows that the swarm had gone on without a node.
+ * checkpoints, shows that the swarm had gone on without a node. Nodes under a launcher stop when one fails, so their
+ * only partial checkpoint shows no such thing.
  */
 static uint32_t
 repeatable_rounds(const p2pi_checkpoints *self)
 {
     const uint32_t newest = p2pi_checkpoints_newest(self);
     const size_t kind = self->found[WHOLE] == newest ? WHOLE : PARTIAL, other = PARTIAL - kind;
-    const uint32_t previous = self->found[kind + 1];
+    const bool has_stopped =
+        kind == PARTIAL && self->node->swarm->is_launched && self->found[PARTIAL + 1] < self->found[WHOLE];
+    const uint32_t previous = self->found[has_stopped ? WHOLE : kind + 1];
 
     if (self->every == UINT32_MAX || previous == 0 || previous < self->found[other])
         return 0;
