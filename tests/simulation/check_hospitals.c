@@ -292,7 +292,7 @@ START_TEST(the_swarm_resumes_after_a_full_disk)
                                     { .kind = FAULT_BLACKOUT, .sites = 0, .at = 4 * HOUR, .seconds = 0 } };
 
     run(&swarms[RING], faults, 2);
-    ck_logged(1, "continuing from the saved state after round 200");
+    ck_logged(1, "resuming from round 200");
 }
 END_TEST
 
