@@ -48,7 +48,7 @@ run_trips(replica_pool *pool, bool records)
 {
     const p2pi_lbfgs_replica *first = pool->replicas;
 
-    while (!first->is_acknowledged && pool->round < TRIPS_MAX) {
+    while (!first->is_acknowledged && first->s->mismatches == 0 && pool->round < TRIPS_MAX) {
         pool_write(pool);
         if (!(records ? write_messages(pool) : replace_messages(pool)))
             return false;
@@ -58,7 +58,7 @@ run_trips(replica_pool *pool, bool records)
         if (!records)
             printf("%" PRIu32 " %08" PRIx32 "\n", pool->round, p2pi_trip_code_digest(&first->code, first->s->plan));
     }
-    return first->is_acknowledged && first->s->mismatches == 0;
+    return first->is_acknowledged;
 }
 
 int

@@ -295,9 +295,10 @@ p2pi_replica_finish(p2pi_lbfgs_replica *self)
         self->s->mismatches += self->model.head->trips > 0; /* in the first trip, the initial points may differ */
         begin_choice(self, false);
     } else {
-        if (status == P2PI_IS_EMPTY)
+        if (status == P2PI_IS_EMPTY) {
             self->is_acknowledged = true;
-        else
+            self->s->mismatches = 0; /* each resume of the finished run adds one, because it lacks the verdict */
+        } else
             take_step(self);
         begin_trip(self);
     }

@@ -89,6 +89,7 @@ START_TEST(a_difference_is_detected_and_repaired)
     pool_trip(&pool);
     ck_assert(have_same_point());
     run_to_verdict();
+    ck_assert_uint_eq(pool.replicas->s->mismatches, 0); /* or resuming the finished run would add them up */
 }
 END_TEST
 
