@@ -6,9 +6,9 @@ import pytest
 
 torch = pytest.importorskip("torch")
 
-import stored
-from processes import local_swarm, run
-from training import accuracy, flat
+import stored  # noqa: E402
+from processes import local_swarm, run  # noqa: E402
+from training import accuracy, flat  # noqa: E402
 
 
 @pytest.mark.skipif(platform.machine() != "x86_64", reason="the files were recorded on x86-64")
