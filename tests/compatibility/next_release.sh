@@ -52,6 +52,19 @@ lost_file() {
         said err "node 2: notice: resuming from round 10" && is "$(outcome_in out)" converged outcome
 }
 check "a node without its checkpoint starts from the model too" lost_file
-lost_root() { first $heart --rounds 10 && rm saved/node-0.* && refuses "needs this node's model" $heart --resume=auto; }
-check "the root does not replace the model by its initial point" lost_root
+lost_root() {
+    first $heart --rounds 10 && before=$(json gap <out) && rm saved/node-0.* || return 1
+    upgraded $heart --rounds 12 --resume=auto
+    is_below "$(json gap <out)" "$before"
+}
+check "so does the root" lost_root
+# On the ring, node 2 is two hops from the root.
+newest_model() {
+    set -- $heart --method acold --topology ring
+    first "$@" --rounds 3 && rm -rf early && mv saved early || return 1
+    first "$@" --rounds 40 && rm saved/node-[013].* && cp early/node-[013].* saved || return 1
+    upgraded "$@" --rounds 41 --resume
+    said err "resuming from round 40" && is_below "$(json gap <out)" 1e-6
+}
+check "an upgrade takes the newest model" newest_model
 plan

@@ -41,6 +41,8 @@ double p2pi_model_transfer_digest(const p2pi_model_transfer *self);
  * @param keeps_own 0 allows a received model to overwrite the local x_0, which saves the memory of one vector.
  */
 p2p_status p2pi_model_transfer_fetch(p2pi_model_transfer *self, size_t first, bool keeps_own);
+/** At start-up, spread the x_0 of this rank instead of the root's. All nodes must name the same, or P2PI_CUT_OFF. */
+void p2pi_model_transfer_set_origin(p2pi_model_transfer *self, uint32_t rank);
 /** Ask all neighbours at once instead of one by one, when it is not known which of them hold the model. */
 void p2pi_model_transfer_ask_all(p2pi_model_transfer *self);
 /** Returns true if the reply omitted the vector, and contained only the kept data and the round. */

@@ -205,19 +205,13 @@ advise(const p2pi_checkpoints *self)
                   self->last, with_all);
 }
 
-static uint32_t
-usual_period(const p2pi_checkpoints *self)
-{
-    const int64_t share = self->node->values->rounds / USUAL_COUNT;
-
-    return (uint32_t)fmax(1, fmin((double)share, USUAL_PERIOD_MAX));
-}
-
 /* Returns the number of rounds between two periodic checkpoints. */
 static uint32_t
 period_of(const p2pi_checkpoints *self)
 {
-    return self->every > 0 ? self->every : usual_period(self);
+    const int64_t share = self->node->values->rounds / USUAL_COUNT;
+
+    return self->every > 0 ? self->every : (uint32_t)fmax(1, fmin((double)share, USUAL_PERIOD_MAX));
 }
 
 /*
@@ -416,16 +410,6 @@ p2pi_checkpoints_choose(p2pi_checkpoints *self, uint32_t rank, const p2pi_number
     *round = (uint32_t)(goes_back ? behind : newest);
     self->reached = goes_back ? (uint32_t)newest : 0;
     return P2P_OK;
-}
-
-bool
-p2pi_checkpoints_is_far_behind(const p2pi_checkpoints *self, uint32_t round)
-{
-    const uint32_t newest = p2pi_checkpoints_newest(self);
-
-    if (newest == 0 || newest >= round)
-        return false;
-    return round - newest > usual_period(self) && (self->every == UINT32_MAX || round - newest > self->every);
 }
 
 bool

@@ -67,8 +67,6 @@ void p2pi_checkpoints_propose(const p2pi_checkpoints *self, p2pi_numbers *own);
  */
 p2p_status p2pi_checkpoints_choose(p2pi_checkpoints *self, uint32_t rank, const p2pi_numbers *agreed,
                                    uint32_t *round);
-/** Returns true if the node has checkpoints, and the newest is more than one period before this round. */
-bool p2pi_checkpoints_is_far_behind(const p2pi_checkpoints *self, uint32_t round);
 /**
  * Returns true if the node has a checkpoint after the chosen round of which the others do not know. A robust agreement
  * ignores the newest rounds, because they may be lies.

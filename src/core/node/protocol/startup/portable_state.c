@@ -84,13 +84,38 @@ p2pi_portable_state_model(const p2pi_machine *self, uint32_t round, p2p_vec x)
 
 /* ---- the decision */
 
-uint32_t
-p2pi_portable_state_agreed_round(const p2pi_machine *self)
+/* The fraction of an offer counts ranks in units of 1 / RANKS, so that the maximum is exact and prefers a low one. */
+enum { RANKS = 1 << 20 };
+
+double
+p2pi_portable_state_offer(const p2pi_machine *self)
+{
+    const uint32_t round = p2pi_checkpoints_newest_foreign(self->checkpoints);
+
+    return round > 0 ? round + (RANKS - 1.0 - self->node.rank) / RANKS : 0;
+}
+
+static double
+best_offer(const p2pi_machine *self)
 {
     const p2pi_numbers *agreed = &p2pi_start_values_results(self->start_values)->agreed[0];
     const double again = agreed->count > P2PI_AGREED_AGAIN ? agreed->values[P2PI_AGREED_AGAIN] : 0;
 
-    return again > 1 && again <= UINT32_MAX ? (uint32_t)(again - 1) : 0;
+    return again > 1 && again <= UINT32_MAX ? again - 1 : 0;
+}
+
+uint32_t
+p2pi_portable_state_agreed_round(const p2pi_machine *self)
+{
+    return (uint32_t)best_offer(self);
+}
+
+uint32_t
+p2pi_portable_state_agreed_rank(const p2pi_machine *self)
+{
+    const uint32_t rank = RANKS - 1 - (uint32_t)(fmod(best_offer(self), 1) * RANKS);
+
+    return rank < p2p_swarm_size(self->node.swarm) ? rank : P2PI_CUT_OFF;
 }
 
 /*

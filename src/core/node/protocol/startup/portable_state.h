@@ -18,8 +18,12 @@ void p2pi_portable_state_list(p2pi_machine *self, p2pi_checkpoints *list, bool i
 /** Get the model in this node's checkpoint of a round. P2P_EREFUSED says why the run cannot continue from it. */
 p2p_status p2pi_portable_state_model(const p2pi_machine *self, uint32_t round, p2p_vec x);
 
-/** Returns the newest round that any node has from another release, as agreed in phase 0, or 0. */
+/** Returns the number with which the node offers a checkpoint of another release in phase 0, or 0 without one. */
+double p2pi_portable_state_offer(const p2pi_machine *self);
+/** Returns the newest round that any node has offered, or 0. */
 uint32_t p2pi_portable_state_agreed_round(const p2pi_machine *self);
+/** Returns the lowest rank that has offered this round, or P2PI_CUT_OFF. */
+uint32_t p2pi_portable_state_agreed_rank(const p2pi_machine *self);
 /** Returns true if a swarm that resumes from this round starts its method anew. */
 bool p2pi_portable_state_applies(const p2pi_machine *self, uint32_t round);
 
