@@ -76,18 +76,20 @@ START_TEST(a_partition_heals)
 }
 END_TEST
 
-/* A site that the run needs keeps its edges, so its connections must be replaced although no edge has timed out. */
+/*
+ * A site that the run needs keeps its edges, so its connections must be replaced although no edge has timed out. With a
+ * third node, the first edge that works again would make the other look like a cut link, which may be dropped.
+ */
 START_TEST(forgotten_connections_of_a_needed_site_are_replaced)
 {
-    crowd_prepare(&c, (crowd_setup){ .nodes = 3, .scheme = "tcp", .secure = 1 },
+    crowd_prepare(&c, (crowd_setup){ .nodes = 2, .scheme = "tcp", .secure = 1 },
                   KEYS("topology=complete", "method=acold", "tolerance=1e-10", "report-every=1"));
     crowd_relay(&c);
     for (size_t i = 0; i < c.n; i++)
         c.pause[i] = 0.02;
     crowd_start_all(&c);
     crowd_until_round(&c, 0, 2);
-    for (uint32_t to = 1; to < c.n; to++)
-        crowd_order_both(&c, (relay_order){ .from = 0, .to = to, .fault = RELAY_FORGET });
+    crowd_order_both(&c, (relay_order){ .from = 0, .to = 1, .fault = RELAY_FORGET });
     crowd_until_over(&c);
     ck_with_log(&c.seen, c.status[0] == P2P_OK && strstr(c.seen.log, "is absent") == NULL, "%s",
                 "an edge has failed");
