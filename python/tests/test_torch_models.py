@@ -3,6 +3,7 @@ or shapes, and outputs of any class. The model stays an ordinary module.
 """
 
 import copy
+import gc
 import io
 import pickle
 from pathlib import Path
@@ -379,6 +380,7 @@ EXPORTS = {
 def test_one_node_exports_its_model_and_trains_on(wrapper, form):
     if "export" in form and not hasattr(torch, "export"):
         pytest.skip("needs torch 2")
+    gc.collect()  # an earlier test's unused Optimizer has a global hook, and any such hook breaks a strict export
 
     def node(swarm, rank, exports):
         model, x = network(), samples(0, 0)[0]
