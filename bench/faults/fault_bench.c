@@ -3,15 +3,14 @@
  *
  * Usage: fault_bench NODES SEEDS [LARGE]... A gradient takes a second, and a fault lasts 30 s on average.
  *
- * The first rows use the faults of the transport sim, a quarter of which split the whole swarm. Their yardstick is the
+ * Mixed faults are restarts, pauses and partitions of the whole swarm. The yardstick of the first rows is the
  * undisturbed run. The last rows compare LARGE nodes with NODES on a tiny problem, with known and with measured L and
- * mu. There, only single nodes crash. A run without a verdict has 10000 rounds.
+ * mu. A run without a verdict has 10000 rounds.
  */
 #include "../harness/bench.h"
 #include "core/sim/sim_run.h"
 
 #include <math.h>
-#include <p2popt/random.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -21,8 +20,9 @@ typedef struct {
     size_t nodes;
     const char *problem, *data;
     double loss;
-    double churn, crashes; /* share of the nodes in a minute */
-    int measures;          /* without `problem`: the tiny problem does not declare L and mu */
+    double churn; /* share of the nodes that fail in a minute */
+    int restarts_only;
+    int measures; /* without `problem`: the tiny problem does not declare L and mu */
 } trial_setting;
 
 typedef struct {
@@ -93,23 +93,6 @@ describe(const trial_setting *s, int seed)
     return swarm;
 }
 
-/* Call this once a second. A node restarts without a checkpoint. Node 0 stays, and shows when the run is over. */
-static void
-crash_and_restart(p2pi_sim_run *run, const trial_setting *s, p2p_random *random)
-{
-    const p2pi_machine_state first = p2pi_machine_look(p2pi_sim_run_machine(run, 0));
-
-    for (size_t rank = 1; rank < s->nodes && first.round > 0 && first.end == P2P_END_NONE; rank++) {
-        double u;
-
-        p2p_random_uniform(random, 1, &u);
-        if (p2pi_sim_run_machine(run, rank) != NULL && u < s->crashes / MINUTE)
-            p2pi_sim_run_kill(run, rank);
-        else if (p2pi_sim_run_machine(run, rank) == NULL && u < 1.0 / FAULT_SECONDS)
-            bench_must(p2pi_sim_run_revive(run, rank), "faults");
-    }
-}
-
 static trial_result
 run_once(const trial_setting *s, int seed)
 {
@@ -118,19 +101,17 @@ run_once(const trial_setting *s, int seed)
                                   .loss = s->loss,
                                   .churn = s->churn > 0 ? 1000000 : 0,
                                   .churn_every = MINUTE / (s->churn * (double)s->nodes),
-                                  .churn_for = FAULT_SECONDS };
+                                  .churn_for = FAULT_SECONDS,
+                                  .restarts_only = s->restarts_only };
     trial_result r = { .measures = s->measures };
     p2p_node_config config = {
         .size = sizeof config, .swarm = describe(s, seed), .on_report = on_report, .user = &r
     };
-    p2p_random random = p2p_random_open((uint64_t)seed, 0, 1, P2P_STREAM_CHANNEL);
     p2pi_sim_run *run;
-    double due = 0;
 
     bench_must(p2pi_sim_run_new(&run, &config, &links, s->problem == NULL ? tiny_problem : NULL, NULL), "faults");
     while (2 * r.reached <= s->nodes && p2pi_sim_run_step(run))
-        for (; s->crashes > 0 && due < p2pi_sim_now(p2pi_sim_run_network(run)); due++)
-            crash_and_restart(run, s, &random);
+        continue;
     p2pi_sim_run_destroy(&run);
     p2p_swarm_destroy(&config.swarm);
     return 2 * r.reached > s->nodes ? r : (trial_result){ .rounds = ROUNDS_MAX, .bytes = r.bytes };
@@ -142,7 +123,12 @@ measure_faults(size_t nodes, int seed)
     static const struct {
         const char *name;
         double loss, churn;
-    } faults[] = { { "loss of 1e-3", 1e-3, 0 }, { "churn of 1 %", 0, 0.01 }, { "churn of 10 %", 0, 0.1 } };
+        int restarts_only;
+    } faults[] = { { "loss of 1e-3", 1e-3, 0, 0 },
+                   { "restarts of 1 %", 0, 0.01, 1 },
+                   { "restarts of 10 %", 0, 0.1, 1 },
+                   { "mixed faults of 1 %", 0, 0.01, 0 },
+                   { "mixed faults of 10 %", 0, 0.1, 0 } };
     trial_setting s = { .nodes = nodes, .problem = "logistic:lambda=1e-3", .data = "sample:breast-cancer" };
     const double usual = run_once(&s, seed).rounds;
     char size[64];
@@ -151,6 +137,7 @@ measure_faults(size_t nodes, int seed)
     for (size_t i = 0; i < sizeof faults / sizeof *faults; i++) {
         s.loss = faults[i].loss;
         s.churn = faults[i].churn;
+        s.restarts_only = faults[i].restarts_only;
         bench_row("faults", faults[i].name, size, run_once(&s, seed).rounds, "rounds", usual);
         fflush(stdout);
     }
@@ -161,8 +148,7 @@ print_growth(const trial_setting *s, trial_result r, trial_result small)
 {
     char name[64], size[64];
 
-    snprintf(name, sizeof name, "crashes of %g %%, %s L and mu", 100 * s->crashes,
-             s->measures ? "measured" : "known");
+    snprintf(name, sizeof name, "restarts of %g %%, %s L and mu", 100 * s->churn, s->measures ? "measured" : "known");
     snprintf(size, sizeof size, "%zu nodes", s->nodes);
     bench_row("faults", name, size, r.rounds, "rounds", small.rounds);
     bench_row("faults", name, size, r.bytes / 1000, "kB", small.bytes / 1000);
@@ -190,10 +176,11 @@ main(int argc, char **argv)
     for (int seed = 1; seed <= atoi(argv[2]); seed++)
         measure_faults((size_t)atoi(argv[1]), seed);
     for (int measures = 0; measures < 2 && argc > 3; measures++) {
-        measure_growth((trial_setting){ .nodes = (size_t)atoi(argv[1]), .crashes = 0.01, .measures = measures },
-                       argv + 3);
-        measure_growth((trial_setting){ .nodes = (size_t)atoi(argv[1]), .crashes = 0.1, .measures = measures },
-                       argv + 3);
+        trial_setting s = { .nodes = (size_t)atoi(argv[1]), .churn = 0.01, .restarts_only = 1, .measures = measures };
+
+        measure_growth(s, argv + 3);
+        s.churn = 0.1;
+        measure_growth(s, argv + 3);
     }
     return 0;
 }

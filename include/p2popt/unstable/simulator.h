@@ -39,6 +39,8 @@ typedef struct {
     double packet_loss; /* fraction of packets on all links that TCP must retransmit, which delays messages */
     double node_loss;   /* the same for the links of the last node */
     int64_t sick_root;  /* 1: `slow` and `node_loss` apply to node 0 instead of the last node */
+    /** 1: every fault of `churn` kills and restarts a node, so that there are no pauses or partitions. */
+    int64_t restarts_only;
 } p2p_sim_links;
 
 /**

@@ -53,6 +53,7 @@ static const rule rules[] = {
     { "b", "tau", "auto", "clipped-gossip" },
     { "churn-every", "churn", NULL, "sim" },
     { "churn-for", "churn", NULL, "sim" },
+    { "restarts-only", "churn", NULL, "sim" },
     { "cut-for", "cut", NULL, "sim" },
     { "cut-every", "cut-for", NULL, "sim" },
     { "one-way", "cut", NULL, "sim" },

@@ -61,13 +61,14 @@ partition(p2pi_churn *self, double until)
 }
 
 /*
- * Start a random fault: a partition or a freeze with probability 1/4 each, or else a crash. Returns true if the
- * caller must kill *node.
+ * Start a random fault: a partition or a freeze with probability 1/4 each, or else a crash. With
+ * `restarts_only`, it is always a crash. Returns true if the caller must kill *node.
  */
 static bool
 begin_fault(p2pi_churn *self, double now, size_t *node)
 {
-    const double kind = uniform(self), until = now + random_duration(self, self->links->churn_for);
+    const double kind = self->links->restarts_only ? 1 : uniform(self);
+    const double until = now + random_duration(self, self->links->churn_for);
 
     *node = (size_t)(uniform(self) * (double)self->nodes);
     self->next =

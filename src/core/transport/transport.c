@@ -26,6 +26,8 @@ static const p2p_option sim_options[] = {
     { "churn-every", P2P_OPT_TIME, "1s", "(0", "1d", "mean time between faults",
       offsetof(p2p_sim_links, churn_every) },
     { "churn-for", P2P_OPT_TIME, "1s", "(0", "1d", "mean duration of a fault", offsetof(p2p_sim_links, churn_for) },
+    { "restarts-only", P2P_OPT_BOOL, "no", NULL, NULL, "every fault is a restart, without pauses or partitions",
+      offsetof(p2p_sim_links, restarts_only) },
     { "slow-link", P2P_OPT_REAL, "1", "1", "1000000", "slowdown factor for the first edge of the last node",
       offsetof(p2p_sim_links, slow_link) },
     { "cut", P2P_OPT_TIME, "0", "0", "365d", "time at which the first edge of the last node breaks; 0: never",

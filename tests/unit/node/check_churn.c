@@ -6,6 +6,7 @@
  * The swarm must then reach the optimum of all its quadratics (swarms.h). State that a fault has left inconsistent
  * would shift the fixed point permanently, which limits such as 1e-9 detect.
  */
+#include "core/sim/churn.h"
 #include "swarms.h"
 
 #include <malloc.h>
@@ -323,6 +324,34 @@ START_TEST(a_long_run_holds_no_more_than_a_short_one)
 }
 END_TEST
 
+/* The faults are short, so none falls on a node that still has one. */
+START_TEST(faults_can_be_restarts_only)
+{
+    enum { FAULTS = 100, NODES = 8 };
+    const p2p_sim_links links = { .churn = FAULTS, .churn_every = 1, .churn_for = 1e-6, .restarts_only = _i };
+    size_t count[3] = { 0 }, rank;
+    p2pi_churn *churn;
+    p2pi_sim *network;
+    uint32_t woken;
+
+    ck_ok(p2pi_sim_new(&network, NODES, &links, 1));
+    ck_ok(p2pi_churn_new(&churn, network, &links, 1, NODES));
+    for (int step = 1; step <= 200 * FAULTS; step++) {
+        ck_ok(p2pi_sim_wake(network, 0, P2PI_SIM_WAKE, step / 100.0));
+        p2pi_sim_next(network, &woken);
+        for (p2pi_fault fault; (fault = p2pi_churn_next(churn, &rank)) != P2PI_FAULT_NONE;)
+            count[fault]++;
+    }
+    ck_assert_uint_eq(count[P2PI_FAULT_KILL], count[P2PI_FAULT_START]);
+    if (links.restarts_only)
+        ck_assert_uint_eq(count[P2PI_FAULT_KILL], FAULTS);
+    else
+        ck_assert_double_eq_tol((double)count[P2PI_FAULT_KILL], FAULTS / 2, FAULTS / 5);
+    free(churn);
+    p2pi_sim_destroy(&network);
+}
+END_TEST
+
 Suite *
 churn_suite(void)
 {
@@ -336,6 +365,7 @@ churn_suite(void)
     tcase_add_loop_test(tc, nodes_that_repeat_the_hub_agree_again, 0, OVER_A_HUB);
     tcase_add_test(tc, lost_messages_are_made_up_for);
     tcase_add_test(tc, faults_need_time);
+    tcase_add_loop_test(tc, faults_can_be_restarts_only, 0, 2);
     tcase_add_test(tc, a_long_run_holds_no_more_than_a_short_one);
     suite_add_tcase(suite, tc);
     tc = tcase_create("demo");
