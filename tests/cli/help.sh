@@ -107,7 +107,7 @@ begin_with_ten() {
 }
 check "init, run and node begin with ten common options" begin_with_ten
 
-hides_internal_options() { p2popt node --help-all >node.help && ! grep -e '-fd' -e kill-after -e report-health node.help; }
+hides_internal_options() { p2popt node --help-all >node.help && ! grep -e '-fd' -e kill-after -e --restarted -e report-health node.help; }
 check "node --help-all shows no internal option" hides_internal_options
 
 help_of() { COLUMNS=300 p2popt "$1" --help-all 2>/dev/null || COLUMNS=300 p2popt-lab "$1" --help-all; }

@@ -137,6 +137,25 @@ without_hub() {
 check "a star goes on without a worker" without_worker
 check "a star ends without its hub, and says so" without_hub
 
+# --kill restarts a node whoever has killed it. The new process finds its only neighbour frozen.
+patient_restart() {
+    "$P2POPT" run --nodes 2 --method cold --problem logistic:lambda=1e-2 --data sample:heart --rounds 100000000 --tolerance 0 \
+        --report-every 20 --connect-timeout 60 --return-timeout 2d --kill 1:99999999 --log-level notice --output patient \
+        >patient.out 2>patient.err &
+    pid=$!
+    started="$started $pid"
+    wait_for 60 test -s patient/run.jsonl.part || return 1
+    read -r frozen victim _ </proc/$pid/task/$pid/children
+    kill -STOP "$frozen" && kill -KILL "$victim"
+    wait_for 60 grep -q '^node 1: .*waiting for node 0.*for up to 2 d' patient.err
+    result=$?
+    kill -CONT "$frozen"
+    [ $result = 0 ] && wait_for 60 grep -q 'is back from round' patient.err || { cat patient.err; result=1; }
+    kill -INT $pid
+    ends $pid 60 && return $result
+}
+check "a restarted process waits for its swarm as long as the swarm waits for it" patient_restart
+
 no_leftovers() { is "$(ls tmp)" "" "left in TMPDIR"; }
 check "private folders are removed" no_leftovers
 plan

@@ -54,6 +54,7 @@ const command_option node_options[] = {
     { "report-fd", OPTION_NODE_REPORT_FD, "N", NULL },
     { "report-health", OPTION_NODE_REPORT_HEALTH, NULL, NULL },
     { "kill-after", OPTION_NODE_KILL_AFTER, "ROUND", NULL },
+    { "restarted", OPTION_NODE_RESTARTED, NULL, NULL },
     { NULL, 0, NULL, NULL },
 };
 
@@ -88,6 +89,7 @@ member_of(node_request *self, int opt)
         { OPTION_NODE_LOG, .text = &self->log },
         { OPTION_NODE_LOG_LEVEL, .text = &self->given_level },
         { OPTION_NODE_REPORT_HEALTH, .flag = &self->report_health },
+        { OPTION_NODE_RESTARTED, .flag = &self->is_restart },
     };
 
     for (size_t i = 0; i < sizeof members / sizeof *members; i++)

@@ -25,6 +25,7 @@ enum {
     OPTION_NODE_WEB,
     OPTION_NODE_BYZANTINE,
     OPTION_NODE_KILL_AFTER,
+    OPTION_NODE_RESTARTED,
     OPTION_NODE_REPORT_HEALTH,
     OPTION_NODE_LISTEN_FD,
     OPTION_NODE_SHARD_FD,
@@ -57,6 +58,7 @@ typedef struct {
     int listen_fd;
     bool report_health;
     uint32_t kill_after;
+    bool is_restart;
 
     /* private: the texts of two numbers */
     const char *given_level, *given_every;

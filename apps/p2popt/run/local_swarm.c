@@ -36,6 +36,7 @@ typedef struct {
     int listen_fd; /* -1: the node binds its endpoint itself */
     int report_fd;
     uint32_t kill_after; /* round after which the process is killed and started again; 0: none */
+    bool is_restart;     /* its process replaces a killed one */
     bool heard;          /* it has reported a round */
     bool ended;          /* it has sent its last report */
     p2p_status status;   /* its failure; P2P_OK: it has reported none */
@@ -229,6 +230,8 @@ write_words(node_words *w, const child *c, const int *fds)
     }
     if (self->handlers->health != NULL)
         w->argv[n++] = "--report-health";
+    if (c->is_restart)
+        w->argv[n++] = "--restarted";
     if (c->kill_after > 0) {
         snprintf(w->kill_after, sizeof w->kill_after, "%u", (unsigned)c->kill_after);
         w->argv[n++] = "--kill-after";
@@ -405,6 +408,7 @@ restarts(child *c)
     if (c->kill_after == 0 || c->process.signal != SIGKILL)
         return false;
     c->kill_after = 0;
+    c->is_restart = true;
     c->killed = c->last;
     self->saving.resume = P2P_RESUME_IF_ANY;
     self->handlers->log(self->handlers->user, P2P_LOG_WARNING, c->rank, "killed by --kill; restarting its process");

@@ -97,6 +97,8 @@ typedef struct {
     const p2p_data *const *shards;
     /** 1: the caller has the result of this run and soon stops waiting for neighbours, as the node's log then says. */
     int has_finished;
+    /** 1: the caller has restarted this node during a run, so it waits for its neighbours as long as they wait for it. */
+    int is_restart;
     /** 1: the operator chose the settings, so a file that all nodes share needs no consent and has no limits. */
     int trusts_settings;
     /** For p2p_swarm_run with "sim": receives the virtual time from the first connection to the last exit. */

@@ -486,6 +486,7 @@ disturb(p2pi_sim_run *self)
             return;
     if (self->churn == NULL)
         note(self, p2pi_churn_new(&self->churn, self->network, &self->links, seed, self->count));
+    self->details.is_restart = 1; /* for all nodes that start from now on */
     while (self->churn != NULL && (fault = p2pi_churn_next(self->churn, &rank)) != P2PI_FAULT_NONE)
         if (fault == P2PI_FAULT_KILL && !has_result(&self->actors[rank]) && self->running > 1)
             p2pi_sim_run_kill(self, rank);

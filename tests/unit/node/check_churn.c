@@ -352,6 +352,38 @@ START_TEST(faults_can_be_restarts_only)
 }
 END_TEST
 
+/* The only fault kills a node, which then restarts behind a partition that lasts longer than connect-timeout. */
+START_TEST(a_restarted_node_outlasts_a_partition)
+{
+    enum { NODES = 4, PARTITION_SECONDS = 100 };
+    static const p2p_sim_links links = {
+        .compute = 0.1, .churn = 1, .churn_every = 0.2, .churn_for = 1, .restarts_only = 1
+    };
+    p2p_swarm *s = swarm_of(
+        NODES, KEYS("method=acold", "topology=ring", "tolerance=1e-8", "rounds=100000", "connect-timeout=60"));
+    const p2p_node_config config = config_of(s, &out);
+    uint32_t victim = NODES;
+    p2pi_sim_run *run;
+
+    ck_ok(p2pi_sim_run_new(&run, &config, &links, quadratic_of, NULL));
+    while (p2pi_sim_run_step(run)) {
+        p2pi_sim *network = p2pi_sim_run_network(run);
+
+        for (uint32_t rank = 0; rank < NODES && victim == NODES; rank++)
+            if (p2pi_sim_run_machine(run, rank) == NULL)
+                victim = rank;
+        if (victim < NODES)
+            p2pi_sim_side(network, victim, p2pi_sim_now(network) < PARTITION_SECONDS);
+    }
+    ck_ok(p2pi_sim_run_status(run));
+    ck_assert_uint_lt(victim, NODES);
+    ck_assert_int_eq(out.end[victim], P2P_END_TOLERANCE);
+    ck_assert_double_lt(excess_of(&out, victim, NODES), 1e-7);
+    p2pi_sim_run_destroy(&run);
+    p2p_swarm_destroy(&s);
+}
+END_TEST
+
 Suite *
 churn_suite(void)
 {
@@ -365,6 +397,7 @@ churn_suite(void)
     tcase_add_loop_test(tc, nodes_that_repeat_the_hub_agree_again, 0, OVER_A_HUB);
     tcase_add_test(tc, lost_messages_are_made_up_for);
     tcase_add_test(tc, faults_need_time);
+    tcase_add_test(tc, a_restarted_node_outlasts_a_partition);
     tcase_add_loop_test(tc, faults_can_be_restarts_only, 0, 2);
     tcase_add_test(tc, a_long_run_holds_no_more_than_a_short_one);
     suite_add_tcase(suite, tc);
