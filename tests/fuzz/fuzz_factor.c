@@ -2,7 +2,7 @@
  * The input is the dimension minus 1 in two bytes, low byte first, and then the code of a preconditioner's factor.
  * An accepted factor must be finite and non-singular, and must not change when a node passes it on.
  */
-#include "core/node/checks/numerics/factor_code.h"
+#include "core/preconditioner/factor_code.h"
 #include "core/preconditioner/precond.h"
 
 #include <math.h>

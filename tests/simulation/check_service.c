@@ -10,7 +10,7 @@
  * service_reach_optimum fails unless all running sites publish the optimum of their current data within the given
  * seconds. An independent solver checks each published model.
  */
-#include "core/node/checks/preconditioning/check_precond.h"
+#include "core/node/checks/waves/check_waves.h"
 #include "core/node/protocol/components.h"
 #include "core/node/protocol/continuous/continuous_mode.h"
 #include "core/node/protocol/shutdown/shutdown.h"
@@ -595,10 +595,10 @@ forge_precond(size_t sender)
 {
     p2pi_checker *checks = machine_of(sender)->periodic_checks;
 
-    p2pi_precond_seal(&checks->precond, UINT64_MAX, machine_of(sender)->node.round);
-    p2pi_check_adopt_precond(checks, checks->precond.head, P2PI_NOBODY);
+    p2pi_precond_seal(checks->precond, UINT64_MAX, machine_of(sender)->node.round);
+    p2pi_check_pass_on_precond(checks, P2PI_NOBODY);
     ck_ok(service_run(&sites, 10));
-    ck_assert(machine_of(2)->periodic_checks->precond.head->timestamp == UINT64_MAX);
+    ck_assert(machine_of(2)->periodic_checks->precond->head->timestamp == UINT64_MAX);
 }
 
 static int
@@ -635,7 +635,7 @@ START_TEST(a_removal_ends_the_harm)
     for (size_t rank = 0; rank < 3; rank++) {
         check_rows(rank, 1);
         ck_assert_uint_lt(sites.sites[rank].round, 10000);
-        ck_assert_uint_lt(machine_of(rank)->periodic_checks->precond.head->timestamp >> 32, 10000);
+        ck_assert_uint_lt(machine_of(rank)->periodic_checks->precond->head->timestamp >> 32, 10000);
         ck_assert_uint_eq(machine_of(rank)->node.graph.down, 0);
     }
 }
@@ -697,7 +697,7 @@ START_TEST(a_removed_key_ends_the_harm_without_seats)
     p2pi_machine_client(machine_of(2)).changed(machine_of(2), 1, P2PI_LINK_REMOVED);
     ck_ok(service_reach_optimum(&sites, SOON));
     ck_assert_uint_lt(sites.sites[1].round, 10000);
-    ck_assert_uint_lt(machine_of(1)->periodic_checks->precond.head->timestamp >> 32, 10000);
+    ck_assert_uint_lt(machine_of(1)->periodic_checks->precond->head->timestamp >> 32, 10000);
 }
 END_TEST
 

@@ -2,8 +2,8 @@
 #include "core/base/arena.h"
 #include "core/base/clock.h"
 #include "core/base/sparse/sparse_lu.h"
-#include "core/node/checks/stopping/criteria.h"
-#include "core/swarm/round_limit.h"
+#include "core/judge/stopping/criteria.h"
+#include "core/node/common/outbox.h"
 #include "swarms.h"
 
 #include <math.h>
@@ -36,14 +36,14 @@ void *__real_p2pi_arena_try(p2pi_arena *self, size_t bytes);
 void *__wrap_p2pi_arena_try(p2pi_arena *self, size_t bytes);
 bool __real_p2pi_dense_spectrum(size_t n, const double *a, double *values, double *vectors, bool wants_vectors);
 bool __wrap_p2pi_dense_spectrum(size_t n, const double *a, double *values, double *vectors, bool wants_vectors);
-void __real_p2pi_attempt_begin_if_due(p2pi_checker *self);
-void __wrap_p2pi_attempt_begin_if_due(p2pi_checker *self);
-void __wrap_p2pi_descent_plan(p2pi_checker *self, const p2pi_assessment *a, p2pi_judgement *j);
+void __real_p2pi_attempt_begin_if_due(p2pi_judge *self);
+void __wrap_p2pi_attempt_begin_if_due(p2pi_judge *self);
+void __wrap_p2pi_descent_plan(p2pi_judge *self, const p2pi_assessment *a, p2pi_judgement *j);
 bool __real_p2pi_sparse_lu_factorise(p2pi_sparse_lu *self);
 bool __wrap_p2pi_sparse_lu_factorise(p2pi_sparse_lu *self);
 
 void
-__wrap_p2pi_attempt_begin_if_due(p2pi_checker *self)
+__wrap_p2pi_attempt_begin_if_due(p2pi_judge *self)
 {
     if (allows_attempts)
         __real_p2pi_attempt_begin_if_due(self);
@@ -51,7 +51,7 @@ __wrap_p2pi_attempt_begin_if_due(p2pi_checker *self)
 
 /* A descent attempt would solve the problem before it gets any matrix. */
 void
-__wrap_p2pi_descent_plan(p2pi_checker *self, const p2pi_assessment *a, p2pi_judgement *j)
+__wrap_p2pi_descent_plan(p2pi_judge *self, const p2pi_assessment *a, p2pi_judgement *j)
 {
     (void)self, (void)a, (void)j;
 }
@@ -191,24 +191,6 @@ START_TEST(a_run_continues_if_its_matrix_fits_no_message)
 }
 END_TEST
 
-/*
- * A real run of this size would take minutes, so its history is made up. At its average rate, it would reach the goal
- * for less than a Hessian costs. Once several checks show the same residual, the Hessian is worth trying.
- */
-START_TEST(a_stalled_run_tries_a_matrix_before_it_gives_up)
-{
-    const p2pi_node_state node = { .dim = P2PI_MATRIX_DIM_MAX, .round = P2PI_HOPELESS_ROUNDS };
-    p2pi_check_progress progress = { .hops = P2PI_HOPELESS_ROUNDS };
-    const p2pi_checker checks = { .node = &node, .s = &progress };
-    const double residual = 1e-7, goal = 1e-9;
-
-    ck_assert(!p2pi_check_matrix_pays_off(&checks, residual, goal));
-    for (int hops = 2000; hops < P2PI_HOPELESS_ROUNDS; hops *= 2)
-        p2pi_check_record(&progress.history, hops, residual, goal);
-    ck_assert(p2pi_check_matrix_pays_off(&checks, residual, goal));
-}
-END_TEST
-
 /* The slow factorisation is a dense one in the first case, and a sparse one in the second. */
 START_TEST(a_node_that_factorises_is_not_taken_for_dead)
 {
@@ -230,7 +212,6 @@ main(void)
     tcase_add_loop_test(tc, a_run_continues_without_its_matrix, 0, sizeof failing / sizeof *failing);
     tcase_add_loop_test(tc, a_run_continues_if_its_matrix_fits_no_message, 0,
                         sizeof packet_limits / sizeof *packet_limits);
-    tcase_add_test(tc, a_stalled_run_tries_a_matrix_before_it_gives_up);
     tcase_add_loop_test(tc, a_node_that_factorises_is_not_taken_for_dead, 0, 2);
     suite_add_tcase(suite, tc);
     return run_suites(1, &suite);

@@ -1,5 +1,5 @@
 /* Rounding, encoding and decoding of the preconditioner's triangular factor. */
-#include "core/node/checks/numerics/factor_code.h"
+#include "core/preconditioner/factor_code.h"
 #include "core/preconditioner/precond.h"
 #include "runner.h"
 

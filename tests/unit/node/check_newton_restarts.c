@@ -1,5 +1,5 @@
 /* Newton attempts despite scarce memory and slow links. The linker redirects several functions to this file. */
-#include "core/node/checks/common/check_state.h"
+#include "core/judge/state/judge_state.h"
 #include "core/node/protocol/components.h"
 #include "core/preconditioner/jacobian/jacobian_probes.h"
 #include "core/preconditioner/newton/valley_test.h"
@@ -33,20 +33,20 @@ p2pi_packet *__real_p2pi_outbox_packet(p2pi_outbox *self, const p2pi_header *hea
 p2pi_packet *__wrap_p2pi_outbox_packet(p2pi_outbox *self, const p2pi_header *header, const void *payload);
 p2pi_jacobian_probes *__real_p2pi_jacobian_probes_new(const p2p_problem *problem, const p2pi_precond *precond);
 p2pi_jacobian_probes *__wrap_p2pi_jacobian_probes_new(const p2p_problem *problem, const p2pi_precond *precond);
-bool __wrap_p2pi_check_matrix_pays_off(const p2pi_checker *self, double residual, double goal);
-p2pi_sketch_order __wrap_p2pi_check_order_sketch(const p2pi_checker *self);
+bool __wrap_p2pi_check_matrix_pays_off(const p2pi_judge *self, double residual, double goal);
+p2pi_sketch_order __wrap_p2pi_check_order_sketch(const p2pi_judge *self);
 __typeof__(p2pi_valley_test_new) __real_p2pi_valley_test_new, __wrap_p2pi_valley_test_new;
 __attribute__((visibility("default"))) void *SuiteSparse_malloc(size_t count, size_t size);
 
-static const p2pi_checker *
+static const p2pi_judge *
 checks_of(size_t rank)
 {
-    return p2pi_sim_run_machine(trial.run, rank)->periodic_checks;
+    return p2pi_checker_judge(p2pi_sim_run_machine(trial.run, rank)->periodic_checks);
 }
 
 /* Sketches would only make each of the many runs slower. */
 p2pi_sketch_order
-__wrap_p2pi_check_order_sketch(const p2pi_checker *self)
+__wrap_p2pi_check_order_sketch(const p2pi_judge *self)
 {
     (void)self;
     return (p2pi_sketch_order){ 0 };
@@ -54,7 +54,7 @@ __wrap_p2pi_check_order_sketch(const p2pi_checker *self)
 
 /* A dense Hessian would otherwise take the place of the second attempt. */
 bool
-__wrap_p2pi_check_matrix_pays_off(const p2pi_checker *self, double residual, double goal)
+__wrap_p2pi_check_matrix_pays_off(const p2pi_judge *self, double residual, double goal)
 {
     (void)self, (void)residual, (void)goal;
     return false;
@@ -186,7 +186,7 @@ solve(test_problem problem, p2p_sim_links links, int refused)
     config.on_report = note_end;
     ck_ok(p2pi_sim_run_new(&trial.run, &config, &links, problem_of, NULL));
     while (p2pi_sim_run_step(trial.run))
-        trial.is_counting = trial.is_counting && checks_of(0)->s->attempts.owns_point;
+        trial.is_counting = trial.is_counting && p2pi_judge_request(checks_of(0))->is_auxiliary;
     p2pi_sim_run_destroy(&trial.run);
     p2p_swarm_destroy(&s);
     ck_with_log(&trial.out, trial.converged == NODES && trial.restarted == NODES,

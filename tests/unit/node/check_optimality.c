@@ -1,6 +1,6 @@
 /* Optimality checks between simulated nodes. tests/swarm/bound.sh compares the bounds with the true errors. */
-#include "core/node/checks/common/check_state.h"
-#include "core/node/checks/numerics/check_schedule.h"
+#include "core/judge/numerics/check_schedule.h"
+#include "core/node/checks/common/check_message.h"
 #include "core/node/protocol/components.h"
 #include "swarms.h"
 

@@ -7,84 +7,20 @@
  *
  * PROTOCOL.md: "Shutdown" and "Convergence checks".
  * Test: the_end_carries_the_model.
- *
- * A wave is one broadcast (START, POINT, END) or convergecast (ITERATES, GRADIENTS) over the check's spanning tree.
  */
 #include "core/node/checks/waves/check_waves.h"
-#include "core/problem/evaluation.h"
 
 #include <math.h>
 #include <string.h>
 
-/* ---- conditions for ending the run */
-
-static bool
-has_waited(const p2pi_node_state *node)
-{
-    return node->now >= node->graph.lost_at;
-}
-
-/*
- * Returns true if a sum over this many nodes may end the run. A result that excludes some members counts only after
- * they have been silent for return-timeout. Test: a_result_without_a_node_waits_for_its_return.
- */
-bool
-p2pi_check_includes_enough(const p2pi_node_state *node, size_t nodes)
-{
-    if (nodes != node->tree.size)
-        return false;
-    return nodes == p2pi_seats_members(node->swarm) || (nodes == node->graph.reached && has_waited(node));
-}
-
-/*
- * Returns true at the root if only return-timeout keeps the run from ending. The first comparison holds if a check
- * met the tolerance with too few nodes, and the graph has not changed since.
- */
-bool
-p2pi_checker_awaits_return(const p2pi_checker *self)
-{
-    if (self == NULL || !p2pi_check_is_root(self))
-        return false;
-    return self->met_for == self->node->graph.changed_at &&
-           self->node->graph.reached < p2pi_seats_members(self->node->swarm) && !has_waited(self->node);
-}
-
-/* With the tolerance auto (NaN), the root decides and sets P2PI_IS_PRECISE. */
 static bool
 meets_tolerance(const p2pi_checker *self, const p2pi_check_result *result)
 {
-    const double tolerance = self->node->values->tolerance;
-
-    if (isnan(tolerance))
-        return (result->flags & P2PI_IS_PRECISE) && !isnan(result->bound);
-    return result->bound <= tolerance;
-}
-
-bool
-p2pi_check_ends_run(const p2pi_checker *self, const p2pi_check_result *result)
-{
-    return !self->node->values->is_continuous && (meets_tolerance(self, result) || (result->flags & P2PI_ENDS_RUN));
-}
-
-/* ---- results */
-
-/* Copy the result to the members that reports read. A result without a measure leaves the previous one in place. */
-static void
-show_result(p2pi_check_progress *s)
-{
-    if (!isnan(s->result.bound)) {
-        s->bound = s->result.bound;
-        s->nodes = s->result.nodes;
-    }
-    if (s->result.findings.measure == P2P_MEASURE_NONE)
-        return;
-    s->found = s->result.findings;
-    s->found_at = s->result.timestamp;
-    s->has_ray = (s->result.flags & P2PI_HAS_RAY) != 0;
+    return p2pi_result_meets(result, self->node->values->tolerance);
 }
 
 static bool
-holds_point_of(const p2pi_check_progress *s, const p2pi_check_result *result)
+holds_point_of(const p2pi_wave_progress *s, const p2pi_check_result *result)
 {
     return s->evaluated.point_digest != 0 && result->timestamp == s->evaluated.timestamp &&
            result->point_digest == s->evaluated.point_digest;
@@ -93,23 +29,11 @@ holds_point_of(const p2pi_check_progress *s, const p2pi_check_result *result)
 void
 p2pi_check_note_result(p2pi_checker *self, const p2pi_check_result *result)
 {
-    p2pi_check_progress *s = self->s;
+    p2pi_wave_progress *s = self->s;
 
-    if (result->flags & P2PI_HAS_NEWTON_RESTART)
-        s->attempts.has_restart = true;
-    if (result->flags & P2PI_HAS_LBFGS_RESTART)
-        s->attempts.has_lbfgs_restart = true;
-    if (result->flags & P2PI_REFUTES_MU)
-        s->is_mu_refuted = true;
-    if (s->is_mu_refuted &&
-        s->found.measure == P2P_MEASURE_SUBOPTIMALITY_BOUND) { /* withdraw the bound of an earlier check */
-        s->found = (p2pi_findings){ 0 };
-        s->bound = NAN;
-    }
     s->result = *result;
     s->has_point = holds_point_of(s, result);
-    if (s->has_point)
-        show_result(s);
+    p2pi_judge_hear(self->judge, result, s->has_point != 0);
 }
 
 /*
@@ -133,7 +57,7 @@ adopt_end(p2pi_checker *self, const p2pi_check_result *result, uint32_t countdow
     self->s->wave = P2PI_WAVE_END;
     self->s->countdown = countdown;
     self->s->adding = false;
-    self->sums.need = P2PI_NEEDS_NOTHING;
+    p2pi_terms_cancel(self->judge);
     spread_end(self);
 }
 
@@ -178,7 +102,7 @@ static void
 accept_point(p2pi_checker *self)
 {
     self->s->has_point = true;
-    show_result(self->s);
+    p2pi_judge_hear(self->judge, &self->s->result, true);
     spread_end(self);
 }
 
@@ -189,13 +113,15 @@ accept_point(p2pi_checker *self)
 static p2p_status
 verify_point(p2pi_checker *self)
 {
+    p2p_view g;
+
     self->s->has_point = false;
     if (self->flags & P2PI_CHECKS_APP_LOOP) {
         self->request = P2PI_CONFIRM_DUE;
         return P2P_OK;
     }
-    P2P_TRY(p2pi_problem_unchecked_grad(self->problem, p2p_view_of(self->point), NULL, 0, self->gradient));
-    p2pi_check_confirm(self, p2p_view_of(self->gradient));
+    P2P_TRY(p2pi_terms_gradient(self->judge, &g));
+    p2pi_check_confirm(self, g);
     return P2P_OK;
 }
 
@@ -221,16 +147,16 @@ needs_data_digest(const p2pi_checker *self)
 }
 
 /*
- * Take the point attached to an END from self->work. If the result covers this site, the point is accepted only if
+ * Take the point attached to an END from self->vectors.scratch. If the result covers this site, the point is accepted only if
  * the local gradient there matches the data digest.
  * Test: the_end_carries_the_model.
  */
 static p2p_status
 take_point(p2pi_checker *self)
 {
-    if (p2pi_check_digest(p2p_view_of(self->work)) != self->s->result.point_digest)
+    if (p2pi_check_digest(p2p_view_of(self->vectors.scratch)) != self->s->result.point_digest)
         return P2P_OK;
-    p2p_vec_copy(self->point, p2p_view_of(self->work));
+    p2pi_terms_set_point(self->judge, p2p_view_of(self->vectors.scratch));
     if (needs_data_digest(self))
         return verify_point(self);
     accept_point(self);
@@ -269,14 +195,15 @@ p2pi_check_take_end(p2pi_checker *self, const p2pi_check_message *m, const p2pi_
     const size_t bytes = p2pi_rank_set_bytes(self->node);
     const bool has_data_digests = p2pi_has_grace_period(self->node) && !p2pi_check_is_final(self);
     /* a node that has just rejoined, and received the point only a few hops ago */
-    const bool owes_gradient = self->sums.need == P2PI_NEEDS_POINT;
+    const bool owes_gradient = p2pi_terms_need(self->judge) == P2PI_NEEDS_POINT;
 
     if (self->s->wave != P2PI_WAVE_END) {
         memset(self->missing, 0, bytes);
         /* The set of excluded sites ends the packet, and is omitted if it is empty. */
         if (m->result.nodes < p2p_swarm_size(self->node->swarm))
             memcpy(self->missing, packet->bytes + packet->len - bytes, bytes);
-        self->scores = self->unpacked_scores;
+        if (p2pi_check_is_final(self))
+            p2pi_final_hear(self->judge, &self->unpacked_scores);
         adopt_end(self, &m->result, m->countdown);
         if (has_data_digests && owes_gradient && self->s->has_point && needs_data_digest(self))
             P2P_TRY(verify_point(self));
@@ -360,18 +287,18 @@ p2pi_checker_repeat_end(p2pi_checker *self, size_t i)
 p2pi_verdict
 p2pi_checker_verdict(const p2pi_checker *self)
 {
-    p2pi_verdict v = { .bound = NAN, .value = NAN };
-
     if (self == NULL)
-        return v;
-    v.bound = self->s->bound;
-    v.nodes = (size_t)self->s->nodes;
-    v.point = p2p_view_of(p2pi_check_is_local(self) ? self->local.x : self->point);
-    v.prices = p2p_view_of(self->local.prices);
-    v.found = self->s->found;
-    v.has_ray = self->s->has_ray;
-    v.is_mu_refuted = self->s->is_mu_refuted != 0;
-    p2pi_best_describe(self, &v);
+        return (p2pi_verdict){ .bound = NAN, .value = NAN };
+    const p2pi_checked_point checked = p2pi_judge_report(self->judge, self->s->wave == P2PI_WAVE_END);
+    p2pi_verdict v = { .bound = checked.bound,
+                       .nodes = checked.nodes,
+                       .is_mu_refuted = checked.is_mu_refuted,
+                       .value = NAN,
+                       .point = checked.point,
+                       .prices = checked.prices,
+                       .found = checked.found,
+                       .has_ray = checked.has_ray };
+
     if (self->s->result.findings.measure != P2P_MEASURE_NONE)
         v.check = self->s->result.timestamp;
     if (self->s->wave != P2PI_WAVE_END || self->s->countdown > 0 || p2pi_checker_must_confirm(self))
@@ -397,41 +324,17 @@ p2pi_checker_had_standby(const p2pi_checker *self)
     return self != NULL && (self->s->result.flags & P2PI_HAD_STANDBY);
 }
 
-/*
- * Set the members of `out` that describe a ray and the restarts. A node that has just restarted may lack the
- * preconditioner, and then cannot list the growing entries.
- */
-void
-p2pi_checker_describe(const p2pi_checker *self, p2p_verdict_record *out)
-{
-    const uint32_t most = sizeof out->suspect_entries / sizeof *out->suspect_entries;
-
-    if (self == NULL)
-        return;
-    out->newton_restart = self->s->attempts.has_restart;
-    out->lbfgs_restart = self->s->attempts.has_lbfgs_restart;
-    if (!self->s->has_ray || out->outcome != P2P_NOT_CONVERGED)
-        return;
-    out->is_unbounded = 1;
-    if (self->vi != NULL && p2pi_precond_exists(&self->precond))
-        out->suspect_count =
-            p2pi_infeasibility_ray_entries(self->problem, &self->precond, out->suspect_entries, most);
-    else if (self->vi == NULL && self->start.dim > 0)
-        out->suspect_count = p2pi_descent_ray_entries(self->problem, p2p_view_of(self->point),
-                                                      p2p_view_of(self->start), out->suspect_entries, most);
-}
-
 const p2pi_scores *
 p2pi_checker_scores(const p2pi_checker *self)
 {
-    return p2pi_checker_verdict(self).end == P2P_END_ROUNDS ? &self->scores : NULL;
+    return p2pi_checker_verdict(self).end == P2P_END_ROUNDS ? p2pi_final_scores(self->judge) : NULL;
 }
 
 /* START passes only between nodes with the same tree, so the current tree is the one that its result refers to. */
 p2pi_verdict
 p2pi_checker_interim(const p2pi_checker *self)
 {
-    const p2pi_check_progress *s = self->s;
+    const p2pi_wave_progress *s = self->s;
     p2pi_verdict v = p2pi_checker_verdict(self);
 
     if (s->wave != P2PI_WAVE_START || !s->has_point || s->evaluated.tree != self->node->tree.digest ||
@@ -441,4 +344,12 @@ p2pi_checker_interim(const p2pi_checker *self)
     v.end = meets_tolerance(self, &s->result) ? P2P_END_TOLERANCE : P2P_END_ROUNDS;
     v.value = isnan(s->result.bound) ? NAN : s->result.value;
     return v;
+}
+
+void
+p2pi_checker_choose_fallback(p2pi_checker *self, p2p_view x, double slope)
+{
+    const p2pi_check_facts facts = p2pi_check_facts_of(self);
+
+    p2pi_judge_choose_fallback(self->judge, &facts, x, slope);
 }

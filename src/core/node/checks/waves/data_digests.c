@@ -12,14 +12,11 @@
  *
  * Test: a_check_starts_again_if_a_node_returns_with_other_data.
  *
- * A wave is one broadcast (START, POINT, END) or convergecast (ITERATES, GRADIENTS) over the check's spanning tree.
- *
  * An application-driven loop supplies gradients only between rounds, so its node can answer REPAIR only while it has
  * a live edge. If such a node rejoins and receives END, it asks the application for one more gradient, and compares
  * it with the digest before it ends.
  */
 #include "core/node/checks/waves/check_waves.h"
-#include "core/problem/evaluation.h"
 
 #include <string.h>
 
@@ -80,7 +77,7 @@ p2pi_check_make_data_digest(p2pi_checker *self)
     if (!p2pi_has_grace_period(self->node))
         return;
     const p2pi_check_data_digest *earlier = find_digest(self, timestamp);
-    const uint32_t gradient = p2pi_check_digest(p2p_view_of(self->sums.own));
+    const uint32_t gradient = p2pi_check_digest(self->vectors.own);
 
     if (earlier != NULL ? earlier->gradient_digest != gradient : may_have_counted(self))
         self->outdated = timestamp;
@@ -98,10 +95,11 @@ p2pi_checker_hold_point(p2pi_checker *self, p2p_view x, p2p_view g)
     /* A new root may have begun checks, which own the point. */
     if (self->s->wave != P2PI_NO_WAVE || self->s->evaluated.point_digest == id.point_digest)
         return;
-    p2p_vec_copy(self->point, x);
+    p2pi_terms_set_point(self->judge, x);
     self->s->evaluated = id;
-    p2p_vec_convert(self->work, g);
-    self->data_digest = (p2pi_check_data_digest){ id.timestamp, p2pi_check_digest(p2p_view_of(self->work)) };
+    p2p_vec_convert(self->vectors.scratch, g);
+    self->data_digest =
+        (p2pi_check_data_digest){ id.timestamp, p2pi_check_digest(p2p_view_of(self->vectors.scratch)) };
     store_digest(self, self->data_digest);
     spread_data_digests(self);
 }
@@ -147,7 +145,7 @@ note_outdated(p2pi_checker *self, uint64_t timestamp)
 void
 p2pi_check_doubt_best_origin(p2pi_checker *self)
 {
-    if (self->best.x.data != NULL && p2pi_has_grace_period(self->node) && self->outdated < UINT32_MAX)
+    if (p2pi_judge_keeps_best_point(self->judge) && p2pi_has_grace_period(self->node) && self->outdated < UINT32_MAX)
         note_outdated(self, self->outdated + 1);
 }
 

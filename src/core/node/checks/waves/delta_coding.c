@@ -10,15 +10,13 @@
  *
  * The receiving functions return P2PI_NO_CHANGE to continue with the packet, and P2PI_UNNEEDED to drop it.
  *
- * A wave is one broadcast (START, POINT, END) or convergecast (ITERATES, GRADIENTS) over the check's spanning tree.
- *
  * It applies above 128 parameters, to ITERATES, POINT and the origin in PRECOND, if the code is shorter
  * (difference_code.h). The gradient in such a PRECOND uses the same code, relative to zero. All messages but END and
  * DATA_DIGESTS name the sender's point. The final check has its own coding.
  */
 #include "core/compress/coding/difference_code.h"
-#include "core/node/checks/numerics/factor_code.h"
 #include "core/node/checks/waves/check_waves.h"
+#include "core/preconditioner/factor_code.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -39,9 +37,9 @@ part_of(const p2pi_checker *self, const p2pi_check_message *m, size_t start)
 
 /* A sum of n iterates travels as its difference from n times the point. */
 static p2pi_difference_reference
-reference_of(const p2pi_check_message *m, p2p_vec point)
+reference_of(const p2pi_check_message *m, p2p_view point)
 {
-    return (p2pi_difference_reference){ p2p_view_of(point), m->wave == P2PI_WAVE_ITERATES ? m->nodes : 1 };
+    return (p2pi_difference_reference){ point, m->wave == P2PI_WAVE_ITERATES ? m->nodes : 1 };
 }
 
 static p2pi_packet *
@@ -76,7 +74,7 @@ shorten_factor(p2pi_checker *self, const p2pi_check_message *m, p2pi_packet **pa
     if (scratch == NULL)
         return;
     uint8_t *payload = scratch->bytes + P2PI_HEADER_BYTES;
-    const size_t coded = p2pi_factor_encode(self->node->dim, self->precond.factor, payload + len - bytes, bytes - 1);
+    const size_t coded = p2pi_factor_encode(self->node->dim, self->precond->factor, payload + len - bytes, bytes - 1);
     p2pi_packet *shorter = coded > 0 ? new_packet(self, len - bytes + coded, payload) : NULL;
 
     p2pi_packet_release(self->node, &scratch);
@@ -92,14 +90,14 @@ shorten_factor(p2pi_checker *self, const p2pi_check_message *m, p2pi_packet **pa
  * lossless for an unrounded vector. The gradient is coded against zero.
  */
 static uint8_t *
-write_code(const p2pi_checker *self, const p2pi_check_message *m, p2p_vec point, uint8_t *out, const uint8_t *end)
+write_code(const p2pi_checker *self, const p2pi_check_message *m, p2p_view point, uint8_t *out, const uint8_t *end)
 {
     const p2pi_difference_reference from = reference_of(m, point);
-    const p2p_view origin = { self->precond.origin, self->precond.dim, P2P_F64 };
-    const p2p_view gradient = { self->precond.gradient, self->precond.dim, P2P_F64 };
+    const p2p_view origin = { self->precond->origin, self->precond->dim, P2P_F64 };
+    const p2p_view gradient = { self->precond->gradient, self->precond->dim, P2P_F64 };
 
     if (m->wave != P2PI_WAVE_PRECOND) {
-        const p2p_view x = p2p_view_of(m->wave == P2PI_WAVE_POINT ? self->point : self->sum);
+        const p2p_view x = m->wave == P2PI_WAVE_POINT ? self->vectors.point : self->vectors.sum;
 
         return p2pi_difference_write(x, from, m->bits > 0 ? m->bits : 1, out, end);
     }
@@ -114,7 +112,7 @@ write_code(const p2pi_checker *self, const p2pi_check_message *m, p2p_vec point,
  * Returns a copy of `whole` that is delta-coded against `point`, or NULL if coding does not pay or memory runs out.
  */
 static p2pi_packet *
-short_packet(p2pi_checker *self, const p2pi_check_message *m, p2p_vec point, const p2pi_packet *whole)
+short_packet(p2pi_checker *self, const p2pi_check_message *m, p2p_view point, const p2pi_packet *whole)
 {
     const uint8_t *given = whole->bytes + P2PI_HEADER_BYTES;
     const size_t len = whole->len - P2PI_HEADER_BYTES;
@@ -155,9 +153,10 @@ shorten_vectors(p2pi_checker *self, size_t i, const p2pi_check_message *m, p2pi_
 
     if (m->wave == P2PI_WAVE_POINT)
         self->of[i].point = 0;
-    if (!has_present_point && named.reference != p2pi_check_digest(p2p_view_of(self->former_point)))
+    if (!has_present_point && named.reference != p2pi_check_digest(self->vectors.former_point))
         return;
-    shorter = short_packet(self, &named, has_present_point ? self->point : self->former_point, *packet);
+    shorter =
+        short_packet(self, &named, has_present_point ? self->vectors.point : self->vectors.former_point, *packet);
     if (shorter == NULL)
         return;
     p2pi_packet_release(self->node, packet);
@@ -194,7 +193,7 @@ static const uint8_t *
 read_code(const p2pi_checker *self, const p2pi_check_message *m, const uint8_t *code, const uint8_t *end,
           uint8_t *out)
 {
-    const p2pi_difference_reference from = reference_of(m, self->point);
+    const p2pi_difference_reference from = reference_of(m, self->vectors.point);
     const size_t dim = self->node->dim;
 
     if (m->wave != P2PI_WAVE_PRECOND)
@@ -248,7 +247,7 @@ expand_vectors(p2pi_checker *self, p2pi_node_message *message, const p2pi_check_
     self->of[message->from].point = m->point_of_sender;
     if (m->wave == P2PI_WAVE_GRADIENTS || m->reference == 0 || part.at > message->packet->len - P2PI_HEADER_BYTES)
         return P2PI_NO_CHANGE;
-    if (m->reference != p2pi_check_digest(p2p_view_of(self->point)))
+    if (m->reference != p2pi_check_digest(self->vectors.point))
         return P2PI_UNNEEDED;
     return expand(self, message, m, part);
 }
@@ -261,7 +260,7 @@ expand_factor(p2pi_checker *self, p2pi_node_message *message, const p2pi_check_m
     const size_t len = message->packet->len - P2PI_HEADER_BYTES;
     const size_t whole_len = start + p2pi_precond_bytes(self->node->dim, true);
     const size_t at = whole_len - factor_bytes(self, m);
-    const bool may_use_matrix = self->sums.probes != NULL && p2pi_run_has(self->node, P2PI_SECOND_ORDER);
+    const bool may_use_matrix = p2pi_judge_allows_matrix(self->judge);
 
     if (len <= at || len >= whole_len || !may_use_matrix)
         return P2PI_NO_CHANGE;

@@ -23,32 +23,20 @@ reserve(const p2pi_checker *self, p2p_vec *v)
     return v->data != NULL;
 }
 
-/* Keep the first point of a leg, which a run returns if it is stopped before the next check. */
-void
-p2pi_trip_note_point(p2pi_checker *self)
-{
-    p2pi_trip *trip = &self->trip;
-
-    if (!trip->owns_point || trip->spacing > 0 || !reserve(self, &trip->start))
-        return;
-    p2pi_assign(trip->start, self->point);
-    trip->started_at = self->s->check.timestamp;
-}
-
 /* Set `out` to x times the scales. */
 static void
-scale(const p2pi_checker *self, p2p_vec x, p2p_vec out)
+scale(const p2pi_checker *self, p2p_view x, p2p_vec out)
 {
-    p2pi_assign(out, x);
+    p2p_vec_convert(out, x);
     for (size_t k = 0; k < out.dim; k++)
-        ((double *)out.data)[k] *= p2pi_scale_value(self->precond.scales[k]);
+        ((double *)out.data)[k] *= p2pi_scale_value(self->precond->scales[k]);
 }
 
 /* The digest covers the preconditioner, because both ends must use the same scales. It is never 0. */
 static uint32_t
 digest_of(const p2pi_checker *self, p2p_vec reference)
 {
-    return (p2pi_check_digest(p2p_view_of(reference)) ^ self->precond.head->cycle << 1) | 1;
+    return (p2pi_check_digest(p2p_view_of(reference)) ^ self->precond->head->cycle << 1) | 1;
 }
 
 /* Returns a packet with the header m, the `bytes` bytes of the vector and the sites, or NULL without memory. */
@@ -78,12 +66,12 @@ innovation_packet(p2pi_checker *self, p2pi_check_message m, p2p_vec sum)
     p2pi_trip *trip = &self->trip;
     const double change = p2p_vec_distance(p2p_view_of(sum), p2p_view_of(trip->sent));
 
-    if (!(change * p2p_dtype_epsilon(self->node->type) < trip->spacing) || !p2pi_is_moderate(sum))
+    if (!(change * p2p_dtype_epsilon(self->node->type) < self->point_request->spacing) || !p2pi_is_moderate(sum))
         return NULL;
     if (trip->code == NULL && (trip->code = p2pi_arena_try(self->node->arena, p2p_grid_bound(sum.dim))) == NULL)
         return NULL;
     m.reference = digest_of(self, trip->sent);
-    const uint8_t *end = p2pi_field_put_innovation(trip->code, sum, trip->sent, trip->spacing, sum);
+    const uint8_t *end = p2pi_field_put_innovation(trip->code, sum, trip->sent, self->point_request->spacing, sum);
 
     return new_packet(self, &m, trip->code, (size_t)(end - trip->code), self->sites);
 }
@@ -100,31 +88,32 @@ p2pi_trip_encode(p2pi_checker *self, size_t i, const p2pi_check_message *m, p2pi
         return;
     trip->sent_at = m->check.timestamp;
     trip->sent_to = i;
-    scale(self, self->sum, trip->work);
+    scale(self, self->vectors.sum, trip->work);
     if (has_reference)
         shorter = innovation_packet(self, *m, trip->work);
     if (shorter == NULL) {
-        scale(self, self->sum, trip->sent);
+        scale(self, self->vectors.sum, trip->sent);
         return;
     }
     p2pi_packet_release(self->node, packet);
     *packet = shorter;
 }
 
-/* Read the vector of a trip into self->work, and update the reference `heard`. Returns false if it is malformed. */
+/* Read the vector of a trip into self->vectors.scratch, and update the reference `heard`. Returns false if it is malformed. */
 static bool
 read_sum(p2pi_checker *self, const p2pi_check_message *m, p2pi_field_reader in, p2p_vec heard)
 {
     if (m->reference == 0) {
         if (in.left != p2pi_check_vector_bytes(self))
             return false;
-        memcpy(self->work.data, in.at, in.left);
-        scale(self, self->work, heard);
+        memcpy(self->vectors.scratch.data, in.at, in.left);
+        scale(self, p2p_view_of(self->vectors.scratch), heard);
         return true;
     }
     p2pi_field_take_innovation(&in, heard, self->trip.work);
     for (size_t k = 0; k < heard.dim; k++)
-        p2p_vec_set(self->work, k, ((const double *)heard.data)[k] / p2pi_scale_value(self->precond.scales[k]));
+        p2p_vec_set(self->vectors.scratch, k,
+                    ((const double *)heard.data)[k] / p2pi_scale_value(self->precond->scales[k]));
     return !in.has_failed && in.left == 0;
 }
 
@@ -137,7 +126,7 @@ p2pi_trip_decode(p2pi_checker *self, const p2pi_node_message *message, p2pi_chec
     const size_t len = message->packet->len - P2PI_HEADER_BYTES - start, rest = p2pi_rank_set_bytes(self->node);
     p2p_vec *heard = &self->of[message->from].heard;
 
-    if (!p2pi_check_allows_trips(self) || len < rest)
+    if (!p2pi_terms_allow_trips(self->judge) || len < rest)
         return p2pi_because(P2PI_INVALID, "check with the sum of a trip that is truncated or not allowed");
     if (!reserve(self, heard) || !reserve(self, &self->trip.work))
         return P2PI_UNNEEDED;
@@ -146,6 +135,6 @@ p2pi_trip_decode(p2pi_checker *self, const p2pi_node_message *message, p2pi_chec
     if (!read_sum(self, &m, (p2pi_field_reader){ vector, len - rest, false }, *heard))
         return p2pi_because(P2PI_INVALID, "check with the sum of a trip that does not decode");
     m.flags &= ~(uint32_t)P2PI_IS_TRIP;
-    *out = new_packet(self, &m, self->work.data, p2pi_check_vector_bytes(self), vector + len - rest);
+    *out = new_packet(self, &m, self->vectors.scratch.data, p2pi_check_vector_bytes(self), vector + len - rest);
     return *out != NULL ? P2PI_NO_CHANGE : P2PI_UNNEEDED;
 }

@@ -28,7 +28,6 @@ p2pi_final_average_begin(p2pi_machine *self)
         return;
     self->node.in_final_average = true;
     p2pi_checker_share(self->final_check, p2pi_site_coverage_share(self), self->engine);
-    p2pi_checker_copy_guard(self->final_check, p2pi_engine_guard(self->engine));
     p2pi_outbox_vote(self->outbox, 0, self->termination.stop);
     p2pi_recording_save(self);
 }

@@ -258,7 +258,7 @@ p2pi_portable_state_load(p2pi_machine *self, uint32_t round)
     p2pi_node_log(&self->node, P2P_LOG_NOTICE,
                   "resuming from round %u; another release saved it, so the method starts anew from its model",
                   round);
-    p2pi_checker_note_start(self->final_check, p2pi_engine_iterate(self->engine));
+    p2pi_final_note_start(p2pi_checker_judge(self->final_check), p2pi_engine_iterate(self->engine));
     if (self->periodic_checks == NULL)
         return P2P_OK;
     if (p2pi_engine_traits_of(self->engine)->restarts)

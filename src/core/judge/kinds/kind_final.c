@@ -1,0 +1,357 @@
+/*
+ * The final check, which follows the rounds of a run with noisy gradients
+ * (core/node/protocol/shutdown/final_average.h). It delivers the mean model to every node, sums scores instead of
+ * gradients (check_scores.h), and always ends the run.
+ *
+ * A node may withhold its model or its scores (p2pi_final_share). The result then excludes its site.
+ *
+ * A user-defined problem needs several evaluations: the loss at x_0 and at the mean model, and minibatch
+ * gradients for slope_test.h. The evaluations are numbered by `question`; number 0 is at x_0 and the rest are at the
+ * mean. Callbacks are evaluated all at once. An application-driven loop, if it has opted in, receives one request at
+ * a time between hops.
+ */
+#include "core/judge/kinds/check_kinds.h"
+#include "core/judge/terms/evaluation_point.h"
+#include "core/problem/bound.h"
+#include "core/problem/evaluation.h"
+
+#include <math.h>
+
+enum { AT_START, AT_MEAN, QUESTIONS = AT_MEAN + P2PI_SLOPE_DRAWS };
+
+struct p2pi_final_evaluations {
+    p2p_problem *validation;
+    p2pi_final_share share;
+    p2pi_scores scores;    /* summed so far, or those of the result */
+    p2pi_score start_loss; /* a built-in problem's local loss at x_0; weight 0: unknown */
+    p2p_vec start;         /* buffer for x_0; no data if the user-defined problem is not evaluated */
+    bool has_start;        /* `start` has been filled */
+    unsigned question;     /* index of the next evaluation */
+    size_t *rows;          /* minibatch rows; NULL if the application draws them */
+    p2pi_gradient_guard guard;
+    bool has_guard;
+};
+
+struct p2pi_final_evaluations *
+p2pi_final_evaluations_new(p2pi_arena *arena, p2p_problem *validation)
+{
+    struct p2pi_final_evaluations *self = p2pi_arena_take(arena, sizeof *self);
+
+    if (self != NULL)
+        self->validation = validation;
+    return self;
+}
+
+p2p_status
+p2pi_final_enable_evaluations(p2pi_judge *self, bool has_app_loop, bool tests_slope)
+{
+    const size_t batch = (size_t)self->values->batch;
+
+    self->flags |= has_app_loop ? P2PI_CHECKS_APP_LOOP : 0;
+    p2pi_check_allocate_vector(self, &self->final->start);
+    if (self->problem->samples > 0 && batch > 0)
+        self->final->rows = p2pi_arena_array(self->arena, batch, sizeof *self->final->rows);
+    if (tests_slope)
+        self->slopes = p2pi_slope_test_new(self->arena, self->dim, batch, self->nodes);
+    return p2pi_arena_status(self->arena);
+}
+
+void
+p2pi_final_note_start(p2pi_judge *self, p2p_view x)
+{
+    if (self == NULL)
+        return;
+    if (p2pi_problem_is_built_in(self->problem) && !(self->problem->flags & P2P_PROBLEM_VI))
+        self->final->start_loss = (p2pi_score){ p2pi_own_value(self->problem, x), self->problem->weight };
+    if (self->final->start.data == NULL)
+        return;
+    p2p_vec_copy(self->final->start, x);
+    self->final->has_start = true;
+}
+
+/* In the last quarter of a run the steps have nearly decayed, so its gradients show the slope near the result. */
+void
+p2pi_final_note_gradient(p2pi_judge *self, uint32_t round, p2p_view g)
+{
+    const int64_t rounds = self->values->rounds;
+
+    if (round >= rounds - rounds / 4)
+        p2pi_slope_test_note(self->slopes, g);
+}
+
+void
+p2pi_final_begin(p2pi_judge *self, p2pi_final_share share, const p2pi_gradient_guard *guard)
+{
+    self->final->share = share;
+    self->final->has_guard = guard != NULL;
+    if (guard != NULL)
+        self->final->guard = *guard;
+}
+
+const p2pi_gradient_guard *
+p2pi_final_guard(const p2pi_judge *self)
+{
+    return self != NULL && self->final->has_guard ? &self->final->guard : NULL;
+}
+
+static p2p_view
+point_of(const p2pi_judge *self)
+{
+    return p2p_view_of(self->final->question == AT_START ? self->final->start : self->point);
+}
+
+static bool
+wants_value(const p2pi_judge *self)
+{
+    return self->final->question <= AT_MEAN;
+}
+
+static bool
+wants_gradient(const p2pi_judge *self)
+{
+    return self->final->question >= AT_MEAN && self->slopes != NULL;
+}
+
+/* Returns the minibatch number, taken from the top of the range, which the rounds of a normal run never reach. */
+static uint32_t
+draw_of(const p2pi_judge *self)
+{
+    const unsigned question = self->final->question;
+
+    return question < QUESTIONS ? P2P_ALL_SAMPLES - QUESTIONS + question : P2P_ALL_SAMPLES - 1 - question;
+}
+
+/* A neural network cannot start with equal weights, because its hidden units would stay identical. */
+static bool
+may_be_neural_network(const p2pi_judge *self)
+{
+    enum { TOY_DIM_MAX = 16 }; /* too few parameters for a useful neural network */
+    const p2p_problem *problem = self->problem;
+    const p2p_view start = p2p_view_of(self->final->start);
+    bool is_constant = self->final->has_start;
+
+    for (size_t k = 1; is_constant && k < start.dim; k++)
+        is_constant = p2p_vec_get(start, k) == p2p_vec_get(start, 0);
+    return (problem->flags & P2P_PROBLEM_NEURAL_NETWORK) ||
+           (!is_constant && (problem->dim > TOY_DIM_MAX || problem->layer_count > 1));
+}
+
+/*
+ * Accumulate one evaluation and advance to the next. `value` includes the regulariser, and self->work is the
+ * gradient.
+ */
+static void
+take_answer(p2pi_judge *self, double value)
+{
+    const int score = self->final->question == AT_START ? P2PI_SCORE_START_VALUE : P2PI_SCORE_VALUE;
+    bool needs_more = self->final->question == AT_START;
+
+    if (wants_value(self)) {
+        self->final->scores.of[score].sum += value;
+        self->final->scores.of[score].weight += self->problem->weight;
+    }
+    if (wants_gradient(self)) {
+        if (self->final->has_guard)
+            p2pi_gradient_guard_apply(&self->final->guard, self->work);
+        /* An application-driven loop answers once per hop, so additional draws would take too long. */
+        needs_more = p2pi_slope_test_take(self->slopes, self->final->question - AT_MEAN, p2p_view_of(self->work),
+                                          !(self->flags & P2PI_CHECKS_APP_LOOP) && !may_be_neural_network(self));
+    }
+    self->final->question++;
+    self->sums.given_value = NAN;
+    if (!needs_more)
+        self->sums.need = P2PI_NEEDS_NOTHING;
+}
+
+/*
+ * Compute the current question's gradient into self->work, on a minibatch drawn with replacement or, without one, on
+ * all samples. A non-finite gradient is not an error here.
+ */
+static p2p_status
+compute_gradient(p2pi_judge *self)
+{
+    const p2pi_configuration *v = self->values;
+    const p2p_batch batch = { (size_t)v->batch, false };
+    size_t *rows = self->final->rows, count = 0;
+
+    if (rows != NULL)
+        P2P_TRY(p2p_problem_batch(self->problem, &batch, (uint64_t)v->seed, self->rank, draw_of(self), rows, &count));
+    return p2pi_problem_unchecked_grad(self->problem, point_of(self), count > 0 ? rows : NULL, count, self->work);
+}
+
+/* As in p2p_node_give_value, NaN means that no loss is available, so a non-finite loss is mapped to infinity. */
+static double
+compute_value(const p2pi_judge *self)
+{
+    if (!wants_value(self) || self->problem->user.objective == NULL)
+        return NAN;
+    const double value = p2pi_own_value(self->problem, point_of(self));
+
+    return isfinite(value) ? value : INFINITY;
+}
+
+/*
+ * Begin to ask the application for its loss at x_0 and at the mean model. A resumed or rejoined node does not know
+ * x_0. An unavailable loss is NaN, which makes the pooled loss unknown too.
+ */
+static void
+begin_questions(p2pi_judge *self)
+{
+    const p2pi_score unknown = { NAN, 1 };
+
+    if (!self->final->has_start)
+        self->final->scores.of[P2PI_SCORE_START_VALUE] = unknown;
+    /* The evaluations were never enabled with p2pi_final_enable_evaluations. */
+    if (self->final->start.data == NULL) {
+        self->final->scores.of[P2PI_SCORE_VALUE] = unknown;
+        return;
+    }
+    self->final->question = self->final->has_start ? AT_START : AT_MEAN;
+    self->sums.given_value = NAN;
+    self->sums.need = P2PI_NEEDS_POINT;
+}
+
+static p2p_status
+compute_answers(p2pi_judge *self, p2p_view x)
+{
+    (void)x;
+    while (self->sums.need != P2PI_NEEDS_NOTHING) {
+        if (wants_gradient(self))
+            P2P_TRY(compute_gradient(self));
+        take_answer(self, compute_value(self));
+    }
+    return P2P_OK;
+}
+
+/* ---- application-driven loops */
+
+p2p_view
+p2pi_final_question(const p2pi_judge *self, uint32_t *draw)
+{
+    if (self->sums.need == P2PI_NEEDS_NOTHING)
+        return P2P_NO_VECTOR;
+    *draw = draw_of(self);
+    return point_of(self);
+}
+
+double *
+p2pi_final_place_of_answer(p2pi_judge *self)
+{
+    return self->sums.need != P2PI_NEEDS_NOTHING && wants_value(self) ? &self->sums.given_value : NULL;
+}
+
+/* The application's loss excludes the regulariser psi, so it is added here. */
+p2p_status
+p2pi_final_answer(p2pi_judge *self, p2p_view g)
+{
+    double psi;
+
+    if (self->sums.need == P2PI_NEEDS_NOTHING)
+        return P2P_OK;
+    P2P_TRY(p2p_problem_regulariser(self->problem, point_of(self), &psi));
+    p2p_vec_copy(self->work, g);
+    take_answer(self, self->sums.given_value + psi);
+    return P2P_OK;
+}
+
+/* ---- the sums */
+
+const p2pi_scores *
+p2pi_final_scores(const p2pi_judge *self)
+{
+    return &self->final->scores;
+}
+
+void
+p2pi_final_add(p2pi_judge *self, const p2pi_scores *scores, const p2pi_terms_layout *layout, const uint8_t *details)
+{
+    p2pi_scores_add(&self->final->scores, scores);
+    if (layout->has_slopes && self->slopes != NULL) /* they end the details */
+        p2pi_slope_test_add(self->slopes,
+                            details + p2pi_terms_detail_bytes(self, layout) - p2pi_slope_test_bytes(self->dim));
+}
+
+void
+p2pi_final_hear(p2pi_judge *self, const p2pi_scores *scores)
+{
+    self->final->scores = *scores;
+}
+
+/*
+ * Begin the sum of the models with this node's. A withheld model contributes zero, but is saved in self->point as the
+ * fallback for choose_point.
+ */
+static bool
+copy_iterate(p2pi_judge *self, const p2pi_round_outcome *round)
+{
+    p2p_vec_copy(self->sum, round->x);
+    if (self->final->share.has_model)
+        return true;
+    p2p_vec_copy(self->point, round->x);
+    p2p_vec_zero(self->sum);
+    return false;
+}
+
+/* Turn the sum into the final model. If no node contributed a model, all nodes take the root's. */
+static p2p_status
+choose_point(p2pi_judge *self)
+{
+    if (self->facts.contributors > 0)
+        return p2pi_check_project_mean(self);
+    p2p_vec_copy(self->sum, p2p_view_of(self->point));
+    return P2P_OK;
+}
+
+/* Score the mean model on the local data, unless this site withholds its scores. */
+static p2p_status
+evaluate(p2pi_judge *self, bool has_copy, bool *counts)
+{
+    (void)has_copy;
+    self->final->scores = (p2pi_scores){ 0 };
+    if (self->slopes != NULL)
+        p2pi_slope_test_begin(self->slopes);
+    if (!self->final->share.has_data) {
+        *counts = false;
+        return P2P_OK;
+    }
+    if (!p2pi_problem_is_built_in(self->problem)) {
+        begin_questions(self);
+        return P2P_OK;
+    }
+    self->final->scores =
+        p2pi_scores_at(self->problem, self->final->validation, p2p_view_of(self->point), self->work);
+    /* A node that has resumed or rejoined does not know its initial loss, which makes the sum unknown too. */
+    self->final->scores.of[P2PI_SCORE_START_VALUE] =
+        self->final->start_loss.weight > 0 ? self->final->start_loss : (p2pi_score){ NAN, 1 };
+    return P2P_OK;
+}
+
+/*
+ * End the run (P2PI_ENDS_RUN). The steepness is already pooled over the sites, so it travels as a score of weight 1.
+ */
+static p2p_status
+conclude(p2pi_judge *self, p2pi_judgement *j)
+{
+    const p2pi_slope_test *slopes = self->slopes;
+
+    if (slopes != NULL) {
+        const size_t sites = (size_t)self->facts.contributors;
+
+        self->final->scores.of[P2PI_SCORE_STEEPNESS] = (p2pi_score){ p2pi_slope_test_steepness(slopes, sites), 1 };
+        self->final->scores.missed =
+            p2pi_slope_test_missed(slopes, sites, may_be_neural_network(self), p2p_view_of(self->point));
+        j->result.findings.unsolved = self->final->scores.missed.count > 0 ? self->final->scores.missed.at[0] + 1 : 0;
+    }
+    j->result.nodes = (uint32_t)self->facts.contributors;
+    j->result.flags = P2PI_ENDS_RUN;
+    return P2P_OK;
+}
+
+const p2pi_check_kind p2pi_final_check = {
+    .note_round = p2pi_check_watch_iterate,
+    .copy_iterate = copy_iterate,
+    .choose_point = choose_point,
+    .evaluate = evaluate,
+    .compute = compute_answers,
+    .conclude = conclude,
+};

@@ -1,0 +1,40 @@
+libinternal_la_SOURCES += \
+	%D%/interface/judge.h \
+	%D%/interface/terms.h \
+	%D%/judge.c \
+	%D%/judge_setup.c \
+	%D%/kinds/check_kinds.h \
+	%D%/kinds/descent_attempts.c %D%/kinds/descent_attempts.h \
+	%D%/kinds/kind_final.c \
+	%D%/kinds/kind_local.c \
+	%D%/kinds/kind_minimisation.c \
+	%D%/kinds/kind_vi.c \
+	%D%/kinds/newton_attempts.c %D%/kinds/newton_attempts.h \
+	%D%/kinds/stationary_points.c %D%/kinds/stationary_points.h \
+	%D%/numerics/check_result.h \
+	%D%/numerics/check_schedule.c %D%/numerics/check_schedule.h \
+	%D%/numerics/check_scores.c %D%/numerics/check_scores.h \
+	%D%/numerics/check_sums.c %D%/numerics/check_sums.h \
+	%D%/numerics/drift.c %D%/numerics/drift.h \
+	%D%/numerics/slope_test.c %D%/numerics/slope_test.h \
+	%D%/preconditioning/check_precond.h \
+	%D%/preconditioning/fallback_point.c \
+	%D%/preconditioning/precond_sketch.c \
+	%D%/preconditioning/precond_staleness.c \
+	%D%/preconditioning/precond_store.c \
+	%D%/preconditioning/precond_update.c \
+	%D%/state/check_kind.h \
+	%D%/state/judge_state.c %D%/state/judge_state.h \
+	%D%/stopping/check_decision.c \
+	%D%/stopping/convexity_test.c \
+	%D%/stopping/criteria.h \
+	%D%/stopping/criterion_backward.c \
+	%D%/stopping/criterion_bound.c \
+	%D%/stopping/criterion_gradient.c \
+	%D%/stopping/criterion_local.c \
+	%D%/stopping/criterion_newton.c \
+	%D%/stopping/criterion_residual.c \
+	%D%/terms/check_rounding.c \
+	%D%/terms/evaluation_point.c %D%/terms/evaluation_point.h \
+	%D%/terms/local_gradients.c \
+	%D%/terms/merged_sums.c

@@ -1,0 +1,253 @@
+/*
+ * Writes, validates and merges the sums of a check (core/judge/interface/terms.h). Their details consist of these
+ * parts, each of which is present only if the layout and the kind of check call for it:
+ *
+ *     budgets    of a coupled problem (core/problem/budget_sums.h)
+ *     slopes     of the final check (slope_test.h). They may be NaN or infinite
+ *     blocks     the sums for the residual, one p2pi_block_sums for each block of x (core/problem/residual.h)
+ *     curvature  with its sketch (core/preconditioner/curvature/curvature_sums.h), or else the residual's scales
+ *     jacobian   at an auxiliary point (core/preconditioner/jacobian/jacobian_sums.h)
+ *     changes    the probe sums of a variational inequality (core/preconditioner/vi/row_norm_probes.h)
+ */
+#include "core/judge/terms/evaluation_point.h"
+#include "core/preconditioner/jacobian/jacobian_probes.h"
+
+#include <math.h>
+#include <string.h>
+
+/* ---- the sum of the iterates */
+
+bool
+p2pi_terms_copy_iterate(p2pi_judge *self, const p2pi_check_facts *facts, const p2pi_round_outcome *round)
+{
+    self->facts = *facts;
+    self->s->evidence = (p2pi_evidence){ 0 };
+    return self->kind->copy_iterate(self, round);
+}
+
+bool
+p2pi_terms_has_stepped(const p2pi_judge *self)
+{
+    return self->s->attempts.has_stepped != 0;
+}
+
+/* The sum keeps the highest precision that any site needs (check_rounding.c). */
+void
+p2pi_terms_add_iterates(p2pi_judge *self, p2p_view sum, uint32_t precision, bool has_stepped)
+{
+    self->s->attempts.has_stepped |= has_stepped;
+    if (precision > self->s->request.precision)
+        self->s->request.precision = precision;
+    p2p_vec_axpy(self->sum, 1, sum);
+}
+
+void
+p2pi_terms_round_iterates(p2pi_judge *self, const p2pi_check_facts *facts)
+{
+    self->facts = *facts;
+    p2pi_check_round_sum(self, facts->contributors);
+}
+
+/* ---- the layout */
+
+/* The offset of each part, which is that of the next one if it is absent. */
+typedef struct {
+    size_t slopes, blocks, curvature, jacobian, changes, end;
+} detail_parts;
+
+static bool
+has_changes(const p2pi_judge *self, const p2pi_terms_layout *layout)
+{
+    return !layout->is_auxiliary && p2pi_check_probes_vi(self, layout->measures);
+}
+
+static bool
+has_blocks(const p2pi_judge *self, const p2pi_terms_layout *layout)
+{
+    return !layout->is_auxiliary && !p2pi_check_is_final(self) && !has_changes(self, layout);
+}
+
+static bool
+has_curvature(const p2pi_judge *self, const p2pi_terms_layout *layout)
+{
+    return has_blocks(self, layout) && layout->measures;
+}
+
+static size_t
+scales_in(const p2pi_judge *self, const p2pi_terms_layout *layout)
+{
+    return has_blocks(self, layout) && !layout->measures ? p2pi_check_sums_scales(&self->sums, &layout->evidence) : 0;
+}
+
+static detail_parts
+parts_of(const p2pi_judge *self, const p2pi_terms_layout *layout)
+{
+    const bool has_slopes = p2pi_check_is_final(self) && layout->has_slopes;
+    const size_t blocks = has_blocks(self, layout) ? p2pi_residual_blocks(self->problem) : 0;
+    detail_parts at = { .slopes = self->local.prices.dim * sizeof *self->local.budgets };
+
+    at.blocks = at.slopes + (has_slopes ? p2pi_slope_test_bytes(self->dim) : 0);
+    at.curvature = at.blocks + blocks * sizeof(p2pi_block_sums);
+    at.jacobian = at.curvature + scales_in(self, layout) * sizeof(p2pi_entry_scale);
+    if (has_curvature(self, layout))
+        at.jacobian += p2pi_curvature_bytes(self->dim, layout->has_hessian) + layout->sketch_bytes;
+    at.changes = at.jacobian + layout->jacobian_bytes;
+    at.end = at.changes + (has_changes(self, layout) ? p2pi_row_norm_sums_bytes(self->dim) : 0);
+    return at;
+}
+
+size_t
+p2pi_terms_detail_bytes(const p2pi_judge *self, const p2pi_terms_layout *layout)
+{
+    return parts_of(self, layout).end;
+}
+
+/* A probe of the stationarity test asks only for a gradient, so it needs no consent to second-order information. */
+static bool
+allows_auxiliary(const p2pi_judge *self, uint32_t budget, uint32_t jacobian_bytes)
+{
+    const bool is_probe = self->sums.probes != NULL && budget == 0 && jacobian_bytes == 0;
+    const bool fits = budget <= P2PI_BUDGET_MAX && jacobian_bytes <= p2pi_jacobian_bytes_max(self->dim);
+
+    return fits && (is_probe || p2pi_terms_allow_jacobian(self));
+}
+
+bool
+p2pi_terms_allow(const p2pi_judge *self, const p2pi_point_request *request, const p2pi_terms_layout *layout)
+{
+    const bool has_grid = request->spacing >= 0 && isfinite(request->spacing);
+    const size_t rank_max = p2pi_check_sketch_rank_max(self);
+
+    if (request->measures && self->precond.dim == 0)
+        return false;
+    if ((request->rests || request->is_trip) && !p2pi_terms_allow_trips(self))
+        return false;
+    if (request->is_trip && !(request->is_auxiliary && request->budget == 0 && has_grid))
+        return false;
+    if (request->order.rank > rank_max ||
+        layout->sketch_bytes > (rank_max > 0 ? p2pi_sketch_bytes_max(self->dim) : 0))
+        return false;
+    return !request->is_auxiliary || allows_auxiliary(self, request->budget, layout->jacobian_bytes);
+}
+
+/* ---- writing */
+
+p2pi_terms_layout
+p2pi_terms_describe(const p2pi_judge *self)
+{
+    const p2pi_point_request *request = &self->s->request;
+    p2pi_terms_layout layout = { .is_auxiliary = request->is_auxiliary,
+                                 .measures = request->measures && !request->is_auxiliary,
+                                 .has_slopes = self->slopes != NULL,
+                                 .evidence = self->s->evidence };
+
+    if (has_curvature(self, &layout))
+        layout.has_hessian = p2pi_curvature_has_hessian(p2pi_curvature_probes_sums(self->sums.probes));
+    if (self->sums.jacobian != NULL)
+        layout.jacobian_bytes = (uint32_t)p2pi_jacobian_sums_write(&self->sums.jacobian->sums, NULL);
+    if (self->is_sketching)
+        layout.sketch_bytes = (uint32_t)p2pi_sketch_sums_encode(self->sketches);
+    return layout;
+}
+
+void
+p2pi_terms_write_details(const p2pi_judge *self, const p2pi_terms_layout *layout, uint8_t *out)
+{
+    const detail_parts at = parts_of(self, layout);
+
+    if (at.slopes > 0)
+        memcpy(out, self->local.budgets, at.slopes);
+    if (at.blocks > at.slopes)
+        memcpy(out + at.slopes, p2pi_slope_test_sums(self->slopes), at.blocks - at.slopes);
+    memcpy(out + at.blocks, self->sums.blocks, at.curvature - at.blocks);
+    if (!has_curvature(self, layout))
+        memcpy(out + at.curvature, self->sums.scales, at.jacobian - at.curvature);
+    else {
+        p2pi_curvature_write(p2pi_curvature_probes_sums(self->sums.probes), out + at.curvature);
+        if (layout->sketch_bytes > 0)
+            memcpy(out + at.jacobian - layout->sketch_bytes, self->sketches->bytes, layout->sketch_bytes);
+    }
+    if (layout->jacobian_bytes > 0)
+        p2pi_jacobian_sums_write(&self->sums.jacobian->sums, out + at.jacobian);
+    if (has_changes(self, layout))
+        memcpy(out + at.changes, self->vi->probes.sums, at.end - at.changes);
+}
+
+/* ---- merging */
+
+static p2pi_block_sums
+block_in(const uint8_t *blocks, size_t block)
+{
+    p2pi_block_sums sums;
+
+    memcpy(&sums, blocks + block * sizeof sums, sizeof sums);
+    return sums;
+}
+
+/* NaN fails each test. */
+bool
+p2pi_terms_are_valid(const p2pi_judge *self, const p2pi_terms_layout *layout, const uint8_t *details)
+{
+    const detail_parts at = parts_of(self, layout);
+
+    if (has_changes(self, layout) && !p2pi_row_norm_sums_are_valid(details + at.changes, self->dim))
+        return false;
+    for (size_t b = 0; has_blocks(self, layout) && b < p2pi_residual_blocks(self->problem); b++)
+        if (!(block_in(details + at.blocks, b).gradient >= 0 && block_in(details + at.blocks, b).change >= 0))
+            return false;
+    if (has_curvature(self, layout) &&
+        !p2pi_curvature_is_valid(details + at.curvature, self->dim, layout->has_hessian))
+        return false;
+    return p2pi_evidence_is_valid(&layout->evidence);
+}
+
+/* Add the block sums, and merge the per-entry scales that follow them by taking the maximum. */
+static void
+add_blocks(p2pi_judge *self, const uint8_t *blocks, const uint8_t *scales, size_t count)
+{
+    for (size_t k = 0; k < count; k++) {
+        p2pi_entry_scale scale;
+
+        memcpy(&scale, scales + k * sizeof scale, sizeof scale);
+        if (scale > self->sums.scales[k])
+            self->sums.scales[k] = scale;
+    }
+    for (size_t b = 0; b < p2pi_residual_blocks(self->problem); b++) {
+        self->sums.blocks[b].gradient += block_in(blocks, b).gradient;
+        self->sums.blocks[b].change += block_in(blocks, b).change;
+    }
+}
+
+/* The sum becomes unusable if the other lacks the curvature. Returns false if it used another preconditioner. */
+static bool
+add_curvature(p2pi_judge *self, const p2pi_terms_layout *layout, const uint8_t *curvature, const uint8_t *end)
+{
+    p2pi_curvature_sums *sums = p2pi_curvature_probes_sums(self->sums.probes);
+    const bool agrees = !layout->measures || p2pi_curvature_add(sums, curvature);
+
+    if (!layout->measures)
+        sums->head.flags |= P2PI_OTHER_PRECOND;
+    if (self->is_sketching)
+        p2pi_sketch_sums_add(self->sketches, end - layout->sketch_bytes, layout->sketch_bytes);
+    return agrees;
+}
+
+bool
+p2pi_terms_add(p2pi_judge *self, const p2pi_terms_layout *layout, p2p_view sum, const uint8_t *details)
+{
+    const detail_parts at = parts_of(self, layout);
+
+    p2p_vec_axpy(self->sum, 1, sum);
+    p2pi_evidence_add(self->problem, &self->s->evidence, &layout->evidence, p2p_view_of(self->sum));
+    if (at.slopes > 0)
+        p2pi_budget_sums_add(self->local.budgets, self->local.prices.dim, details);
+    if (self->sums.jacobian != NULL)
+        p2pi_jacobian_sums_add(&self->sums.jacobian->sums, details + at.jacobian, layout->jacobian_bytes);
+    if (has_changes(self, layout))
+        return p2pi_row_norm_sums_add(self->vi->probes.sums, details + at.changes, self->dim);
+    if (!has_blocks(self, layout))
+        return true;
+    add_blocks(self, details + at.blocks, details + at.curvature, scales_in(self, layout));
+    return !self->s->request.measures || self->vi != NULL ||
+           add_curvature(self, layout, details + at.curvature, details + at.jacobian);
+}
