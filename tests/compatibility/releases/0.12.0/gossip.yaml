@@ -11,11 +11,11 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "oKldZ4A4=DM^%=m6yrcKr&DJ0mli%U=:XZz8qxxQ"
-    signing-key: ")GKHeZo6>z&W0E(SJ?U?87!1)?P7<Nh.6%T4h}1Z"
+    key: "A^o%45$NqxG[gqMh*[WkQPp^vJS?@>Hd1K#x)&-H"
+    signing-key: "1IF1=hM)8[yk74po:m#OtwuhN2J6yk>)v*%tCusC"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "*d?5t-99yLZ9#yab>2NurhtpVls&R#-Kj($m=zPv"
-    signing-key: "?1BKNYQueVd2cKezzpVYoFpM)rB89?Q-3?n81h<%"
+    key: "NMIp4XN1=4f{bD/BV/FQpA5eQ&If#*wz/R@UtH93"
+    signing-key: "[wRC[R9QAI+*E^dJV>5Nj2zyKt{bWrZdtZ3T}BFC"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: ")anPgs#beJ!8&yjgr1g*Wz9>WN+9/?N?+]6(zLy3"
-    signing-key: "uURm/Swppf3dxv(2(u{r/Tw)D?+Hg[1gFyN?9w%^"
+    key: "]W*CuGL>zLj-?P25=Mu2Nu.}LcRky)+a@2q<BrI5"
+    signing-key: ").)sL02.z)7h332{h$PL5r48vUS)LoK1OiOXY64]"

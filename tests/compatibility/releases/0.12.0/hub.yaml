@@ -13,8 +13,8 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "8ngpH?rFb$n59At[ShCzRgzqS+<Hy#D/8cZHKF5S"
-    signing-key: "BmG>lvBL-37&B%va)AgZ0akgv8I!T?KvQ8HB}1ye"
+    key: "Y6d!u(K1R3E^hd1B37R@QuCdz8UmFDD%WH4X)&]W"
+    signing-key: "<XU!TN=]{V{HlJk9*HIq@iVU84Pim#ygJRosf-2r"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "cutbea:@&WU2/WjN]765bYjITsY*O^gP[3xWCS}Z"
-    signing-key: "mhsnXQ%1XC?*NClWZOwKY#@2tJl>f3n).51ND@k7"
+    key: "kK:5%LFuon]k{G*qmtE$mOnwzwf+$}NZ8z?qax%["
+    signing-key: "6v=33RRil:GTt+ze=Y!z0i$nc!{0FTu6{}pYEo-B"

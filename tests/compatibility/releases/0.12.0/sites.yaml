@@ -19,11 +19,11 @@ columns: |2
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "lPmJaifrMX+C/H^{r]q+t0HsTArQX!FPWly3O4P["
-    signing-key: "Ic$YH8dHehV=OQ^Qf8QSLcXQ&uxX$UUY9bKW]/m&"
+    key: "87EwSK5Ya0*R4MiBAy3RN/KzE*!P^USXmHCmDgH7"
+    signing-key: "lF)5Y8x3(FK(CmFpAYv5?[51x/5BN:W1COw(GT8)"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "i#[[L7KB-IP$0l1q[?DP+C10l[4n&gP8IT4=6a=6"
-    signing-key: "qC<LLBcXA)rePLv!@r8xx^a?>Q+0TnFT(g2-mN3Q"
+    key: "3/Ax(ors)pW=DsULqNnnAa&!d<lAcr0Xj@h0i{FN"
+    signing-key: "-kHbYd<3pT4{+RYhj5LGeY2>LPlNHLw3<ltdI&[<"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "dhcg<0>xY%M-*54w}?aiEW?zNUnzu#mdUY>m:x)t"
-    signing-key: "nxs%d{b4OLX?)zpQa{!13/qQHV{>CLq1/wbS8OL$"
+    key: "g!o+-@R>D}iYR:.wg+6lSHgF)wpj?7{7>q(i7]@E"
+    signing-key: "]baxB:-Fsie>8Pwe-j1ITK5Jaf#k.)Ox$%![rjF*"

@@ -9,7 +9,7 @@ shard: "own"
 rounds: unlimited
 connect-timeout: 14 d
 max-nodes: 3
-admission-key: "@SfFZ>W@:U9Pt15fpY&.8-#ipu^<>7qZMV2cRB-! d7bc962d4cd35686c88200d1"
+admission-key: "b:Nw/YKvmz]c+=xWtdRS^x#h{w7}av1-EaXBFQui 24ef2580edd88e4ddc18bf0f"
 
 # The columns that each site's data set must contain.
 columns: |2
@@ -23,9 +23,9 @@ columns: |2
 nodes:
   - name: "a"
     endpoint: "tcp://127.253.0.1:5600"
-    key: "z>1zmulUq3SRNx&f}@d}ZSCU{FI(8)BD*I-4&<ag"
-    signing-key: "@SfFZ>W@:U9Pt15fpY&.8-#ipu^<>7qZMV2cRB-!"
+    key: "QUEUX0MIr#W3M/T>5rV^S-jp#M:RYZ{{@K%PmCPV"
+    signing-key: "b:Nw/YKvmz]c+=xWtdRS^x#h{w7}av1-EaXBFQui"
   - name: "b"
     endpoint: "tcp://127.253.0.1:5601"
-    key: "G=/.6M^&tZ1Qp<Y*4x0CnSf*x-1.*$apYN*i1p1h"
-    signing-key: "(@uVECn<wRRI0iOw-aw5WVUT/Wl*}b:*+fb}p[k%"
+    key: "d>+cvc3Gin/QC%*0z)U6q.-s]*2g1P?>q?w*^(>%"
+    signing-key: "la26ZCwVYwBl<lr8}3X:R)W)@Ah3RM-sM(<j1w(]"

@@ -9,7 +9,7 @@ shard: "own"
 rounds: unlimited
 connect-timeout: 14 d
 max-nodes: 3
-admission-key: "@SfFZ>W@:U9Pt15fpY&.8-#ipu^<>7qZMV2cRB-! d7bc962d4cd35686c88200d1"
+admission-key: "b:Nw/YKvmz]c+=xWtdRS^x#h{w7}av1-EaXBFQui 24ef2580edd88e4ddc18bf0f"
 
 # The columns that each site's data set must contain.
 columns: |2
@@ -23,13 +23,13 @@ columns: |2
 nodes:
   - name: "a"
     endpoint: "tcp://127.253.0.1:5600"
-    key: "z>1zmulUq3SRNx&f}@d}ZSCU{FI(8)BD*I-4&<ag"
-    signing-key: "@SfFZ>W@:U9Pt15fpY&.8-#ipu^<>7qZMV2cRB-!"
+    key: "QUEUX0MIr#W3M/T>5rV^S-jp#M:RYZ{{@K%PmCPV"
+    signing-key: "b:Nw/YKvmz]c+=xWtdRS^x#h{w7}av1-EaXBFQui"
   - name: "b"
     endpoint: "tcp://127.253.0.1:5601"
-    key: "G=/.6M^&tZ1Qp<Y*4x0CnSf*x-1.*$apYN*i1p1h"
-    signing-key: "(@uVECn<wRRI0iOw-aw5WVUT/Wl*}b:*+fb}p[k%"
+    key: "d>+cvc3Gin/QC%*0z)U6q.-s]*2g1P?>q?w*^(>%"
+    signing-key: "la26ZCwVYwBl<lr8}3X:R)W)@Ah3RM-sM(<j1w(]"
 
 # The signed peer records that filled or emptied seats. See p2popt-membership(7).
 cards: |
-  c3626da61fbdc2a4cfdfa5af27cbd2c4a4ff16dca6acc2d76fc75dc9e9bdcddb11349fc9ef6d18bafb9014a96417f07ed6dc8f72aa6e856b1f9d5b56c39cb801 2 1 Ck2WwiRNf@CEF]b!^m.Vg%qV-D{7S783)klHMkH$ TsgF!rU-<-Xc-{QT9g%=@4(?7BelYri1Gh*tGtls tcp://127.253.0.1:5602 c
+  91ca19ff4c29ad4d71c9671f915599413cc391cd465d611213061bfdc00ee82c0c5888b1e95a5b0c132bbe43705323bc8f21c6c48342a2a45e34c63cf12c6001 2 1 5TFhkiVTxDR!7b@oZEhFKIl-ovAGi.W/)GeVNvW} X72KiG68Q8b4{%bA4D)(<Yw}iT)L+X/7oyPChs20 tcp://127.253.0.1:5602 c
