@@ -2,6 +2,7 @@ include tests/unit/aggregate/local.mk
 include tests/unit/api/local.mk
 include tests/unit/base/local.mk
 include tests/unit/compare/local.mk
+include tests/unit/judge/local.mk
 include tests/unit/meeting/local.mk
 include tests/unit/method/local.mk
 include tests/unit/compress/local.mk
