@@ -3,6 +3,8 @@ TESTS += check_judge
 check_judge_SOURCES = \
 	%D%/check_attempts.c \
 	%D%/check_decisions.c \
+	%D%/check_extrapolation.c \
+	%D%/check_factor_code.c \
 	%D%/check_judge.c \
 	%D%/check_restart_cycles.c \
 	%D%/check_terms.c \

@@ -18,7 +18,6 @@ Suite *short_checks_suite(void);
 Suite *second_order_suite(void);
 Suite *sketches_suite(void);
 Suite *precond_guards_suite(void);
-Suite *factor_code_suite(void);
 Suite *rare_states_suite(void);
 Suite *sketch_guards_suite(void);
 Suite *column_statistics_suite(void);
@@ -110,7 +109,6 @@ main(void)
         faults_suite(),
         certificate_suite(),
         sparse_certificate_suite(),
-        factor_code_suite(),
     };
 
     return run_suites(sizeof suites / sizeof *suites, suites);

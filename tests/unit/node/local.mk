@@ -11,7 +11,6 @@ check_node_SOURCES = \
 	%D%/check_shutdown.c \
 	%D%/check_startup.c \
 	%D%/check_events.c \
-	%D%/check_factor_code.c \
 	%D%/check_fault_costs.c \
 	%D%/check_grace.c \
 	%D%/check_granularity.c \
