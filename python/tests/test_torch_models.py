@@ -3,7 +3,6 @@ or shapes, and outputs of any class. The model stays an ordinary module.
 """
 
 import copy
-import gc
 import io
 import pickle
 from pathlib import Path
@@ -380,7 +379,6 @@ EXPORTS = {
 def test_one_node_exports_its_model_and_trains_on(wrapper, form):
     if "export" in form and not hasattr(torch, "export"):
         pytest.skip("needs torch 2")
-    gc.collect()  # an earlier test's unused Optimizer has a global hook, and any such hook breaks a strict export
 
     def node(swarm, rank, exports):
         model, x = network(), samples(0, 0)[0]
@@ -396,6 +394,86 @@ def test_one_node_exports_its_model_and_trains_on(wrapper, form):
 
     plain, exporting = (p2popt.simulate(2).run(lambda *given: node(*given, exports)) for exports in (False, True))
     assert exporting == plain
+
+
+@both
+@pytest.mark.parametrize("form", EXPORTS)
+def test_a_model_is_exported_before_its_first_forward_pass(wrapper, form):
+    """Torch 2.10 fails a strict export while any global hook exists. A trace ends with a real forward pass."""
+    if "export" in form and not hasattr(torch, "export"):
+        pytest.skip("needs torch 2")
+
+    def node(swarm, rank):
+        model, x = network(rank), samples(0, 0)[0]
+        handle, _ = attach(wrapper, model, momentum(model), swarm)
+        if rank == 1:
+            exported = EXPORTS[form](model, x)
+            assert form in ("onnx", "trace") or torch.allclose(exported(x), own)
+        output = model(x).tolist()
+        handle.leave()
+        return output
+
+    own = network(1)(samples(0, 0)[0])
+    assert p2popt.simulate(2).run(node) == [network(0)(samples(0, 0)[0]).tolist()] * 2
+
+
+def parametrised(seed):
+    model = network(seed)
+    nn.utils.parametrize.register_parametrization(model[0], "weight", nn.Tanh())
+    return model
+
+
+def with_own_hook(seed):
+    """The hook computes the weight from the parameters."""
+    model = network(seed)
+    nn.utils.weight_norm(model[0])
+    return model
+
+
+KINDS = {
+    "plain": network,
+    "parametrised": parametrised,
+    "own hook": with_own_hook,
+    "graph": lambda seed: torch.fx.symbolic_trace(network(seed)),
+    "scripted": lambda seed: torch.jit.script(network(seed)),
+}
+
+
+@pytest.mark.parametrize("kind", KINDS)
+@pytest.mark.parametrize("is_part", [False, True])
+def test_any_module_of_the_model_connects_the_optimizer(kind, is_part):
+    def output_of(model):
+        return (next(model.children()) if is_part else model)(samples(0, 0)[0]).tolist()
+
+    def node(swarm, rank):
+        model = models[rank]
+        names = [set(vars(module)) for module in model.modules()]
+        optimizer = Optimizer(momentum(model), model, swarm)
+        output = output_of(model)
+        optimizer.leave()
+        assert [set(vars(module)) for module in model.modules()] == names
+        return output
+
+    models = [KINDS[kind](rank) for rank in range(2)]
+    assert p2popt.simulate(2).run(node) == [output_of(KINDS[kind](0))] * 2
+
+
+@pytest.mark.parametrize("kind", ["plain", "parametrised", "graph"])
+def test_copies_lack_the_hooks_of_optimizers_that_have_not_connected(kind):
+    """One of the optimizers goes away, which must not uncover the hooks of the others."""
+
+    def members(model):
+        return [(set(vars(module)), len(module._forward_pre_hooks)) for module in model.modules()]
+
+    model = KINDS[kind](0)
+    plain = members(copy.deepcopy(model))
+    optimizers = [Optimizer(momentum(model), model, exact_swarm(2, rank=0)) for _ in range(3)]
+    del optimizers[0]
+    assert members(copy.deepcopy(model)) == plain
+    if kind != "parametrised":  # torch can neither pickle nor script it
+        assert b"nullcontext" not in pickle.dumps(model)
+        torch.jit.script(pickle.loads(pickle.dumps(model)))
+        torch.jit.script(model)
 
 
 @pytest.mark.parametrize("count", [1, 2])

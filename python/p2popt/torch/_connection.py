@@ -1,5 +1,6 @@
 """The consecutive runs of one optimizer."""
 
+import contextlib
 import itertools
 import threading
 import weakref
@@ -9,13 +10,14 @@ import torch
 
 from ..errors import InvalidArgument
 from ..swarm import Swarm
+from ._hooks import add_forward_hooks
 from ._loop_end import LoopEnd
 from ._mistakes import check_no_outer_ddp, logger
 from ._names import group_names, have_same_names, in_own_order, sorted_parameters
 from ._replica import Options, Replica
 from ._selection import mask_of, parameters_of
 from ._several import members_of
-from ._tracing import is_traced, is_transformed, untransformed
+from ._tracing import is_transformed, untransformed
 
 _INCOMPLETE = (
     "the trained parameters have changed, so the swarm starts again: it waits for all nodes, also if they have left"
@@ -25,20 +27,21 @@ _INCOMPLETE = (
 def _before_forward(model: torch.nn.Module, method: Callable[[], Any]) -> Callable[[], Any]:
     """Call a method before any module of the model runs, until its object is freed or the result is called.
 
-    The hook is global, because a copy of the model would keep the hooks of its modules.
+    Each module gets its own hook, because any global hook makes torch 2.10 fail the strict export of any model.
     """
     reference, modules = weakref.WeakMethod(method), weakref.WeakSet(model.modules())
 
     def call(module: torch.nn.Module, _inputs: Any) -> None:
-        if module in modules and not is_traced() and (alive := reference()):
+        if module in modules and (alive := reference()):
             if is_transformed():
                 untransformed(alive)
             else:
                 alive()
 
-    hook = torch.compiler.disable(call) if hasattr(torch, "compiler") else call
-    handle = torch.nn.modules.module.register_module_forward_pre_hook(hook)
-    return weakref.finalize(method.__self__, handle.remove)
+    undo = contextlib.ExitStack()
+    for module in model.modules():
+        add_forward_hooks(module, call, None, undo)
+    return weakref.finalize(method.__self__, undo.close)
 
 
 def _positions(names: list[list[list[str]]]) -> list[tuple[int, str]]:
