@@ -208,15 +208,13 @@ site() {
         --resume=auto --output "site-$1" >/dev/null 2>"site-$1.err" &
     track "$1"
 }
-has_gone_on() { [ "$(round_of crashed/node-0.checkpoint.partial)" -ge $(($(round_of crashed/node-2.checkpoint) + 100)) ]; }
-# Node 2 crashes early, and the others are shut down 100 rounds later. A result lacks a site that has missed half of the
-# rounds, so the limit leaves ample room.
+# Node 2 crashes early. The others train on until they pause for its return, and are then shut down.
 crashed() {
-    "$P2POPT" init --nodes 3 --output sites --data sample:heart --problem mlp:hidden=4 --rounds 2000 --round-duration 5ms >hints &&
+    "$P2POPT" init --nodes 3 --output sites --data sample:heart --problem mlp:hidden=4 --rounds 1000 --round-duration 5ms >hints &&
         sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/site\1|" sites/swarm.yaml >sites/local.yaml || return 1
     site 0 && site 1 && site 2
     wait_for 60 test -s crashed/node-2.checkpoint && kill_and_wait $pid2 || return 1
-    wait_for 90 has_gone_on || return 1
+    wait_for 90 grep "waiting for the return" site-0.err && wait_for 90 grep "waiting for the return" site-1.err || return 1
     kill $pid0 $pid1 && ends $pid0 60 && ends $pid1 60
     reached=$(round_of crashed/node-0.checkpoint.partial) || return 1
     site 0 && site 1 && site 2

@@ -18,8 +18,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { NODES = 4, LAST = NODES - 1 };
+enum { NODES = 4, LAST = NODES - 1, MANY_NODES = 10 };
 
+static size_t nodes = NODES;
 static p2p_swarm *swarm;
 static p2pi_sim_run *run;
 static p2p_node_config saving; /* the members for checkpoints */
@@ -32,7 +33,7 @@ static struct {
     size_t checked;
     double objective;
     p2p_verdict_record verdict;
-} ends[NODES];
+} ends[MANY_NODES];
 
 static void
 on_report(void *user, const p2p_report *r)
@@ -69,6 +70,7 @@ clean_up(void)
 {
     close_run();
     saving = (p2p_node_config){ 0 };
+    nodes = NODES;
 }
 
 static void
@@ -79,7 +81,7 @@ start_with(const char *const *keys)
 
     close_run();
     memset(ends, 0, sizeof ends);
-    swarm = swarm_of(NODES, keys);
+    swarm = swarm_of(nodes, keys);
     config.size = sizeof config;
     config.swarm = swarm;
     config.on_report = on_report;
@@ -131,15 +133,15 @@ finish(size_t sites)
     while (p2pi_sim_run_step(run))
         continue;
     ck_ok(p2pi_sim_run_status(run));
-    for (size_t rank = 0; rank < NODES; rank++) {
+    for (size_t rank = 0; rank < nodes; rank++) {
         if (node(rank) == NULL)
             continue;
         ck_assert_uint_eq(ends[rank].model, ends[0].model);
         ck_assert_double_eq(ends[rank].objective, ends[0].objective);
         ck_assert_uint_eq(ends[rank].checked, sites);
-        ck_assert_int_eq(ends[rank].verdict.outcome, sites < NODES ? P2P_PARTIAL : P2P_UNCHECKED);
-        ck_assert_uint_eq(ends[rank].verdict.missing, NODES - sites);
-        ck_assert(sites == NODES || ends[rank].verdict.first_missing[0] == LAST);
+        ck_assert_int_eq(ends[rank].verdict.outcome, sites < nodes ? P2P_PARTIAL : P2P_UNCHECKED);
+        ck_assert_uint_eq(ends[rank].verdict.missing, nodes - sites);
+        ck_assert(sites == nodes || ends[rank].verdict.first_missing[0] == nodes - 1);
     }
     return ends[0].objective;
 }
@@ -512,6 +514,50 @@ START_TEST(a_stopped_run_resumes_as_if_nothing_had_happened)
 }
 END_TEST
 
+/*
+ * The site fails 5 rounds after its checkpoint, and either early or late, so that each of the two conditions for
+ * counting suspends the swarm once. On the long path, the stop takes 10 more rounds.
+ */
+START_TEST(a_swarm_that_is_stopped_while_it_waits_resumes_with_all_sites)
+{
+    const char *topology = _i < 2 ? "topology=complete" : "topology=path";
+
+    nodes = _i < 2 ? NODES : MANY_NODES;
+    saving.checkpoint = ".";
+    saving.checkpoint_every = 20;
+    start_small(topology, "rounds=200");
+    run_to(_i % 2 == 0 ? 25 : 145);
+    p2pi_sim_run_kill(run, nodes - 1);
+    pass_seconds(60);
+    p2pi_machine_stop(node(0), now());
+    finish(nodes - 1);
+    const uint32_t stopped_in = ends[0].round;
+
+    saving.resume = P2P_RESUME;
+    start_small(topology, "rounds=200");
+    finish(nodes);
+    ck_assert_uint_eq(ends[0].resumed, stopped_in);
+}
+END_TEST
+
+/* The site fails in round 130, and its checkpoint covers only 80 rounds. */
+START_TEST(the_rounds_after_the_checkpoint_of_a_site_count_when_the_swarm_resumes)
+{
+    saving.checkpoint = ".";
+    saving.checkpoint_every = 80;
+    start_small("topology=ring", "rounds=200");
+    run_to(130);
+    p2pi_sim_run_kill(run, LAST);
+    run_to(145);
+    p2pi_machine_stop(node(0), now());
+    finish(NODES - 1);
+    saving.resume = P2P_RESUME;
+    start_small("topology=ring", "rounds=200");
+    finish(NODES);
+    ck_assert_uint_lt(p2pi_round_count_missed(&node(LAST)->round_count, &node(LAST)->node, LAST), 30);
+}
+END_TEST
+
 START_TEST(a_partial_result_stays_partial_when_it_resumes)
 {
     saving.checkpoint = ".";
@@ -630,6 +676,8 @@ sgd_faults_suite(void)
     tcase_add_loop_test(tc, the_wait_for_a_site_ends_with_the_return_timeout, 0, 2);
     tcase_add_loop_test(tc, a_site_that_returns_in_time_is_included, 0, sizeof returns / sizeof *returns);
     tcase_add_loop_test(tc, a_suspended_swarm_follows_a_request, 0, 4);
+    tcase_add_loop_test(tc, a_swarm_that_is_stopped_while_it_waits_resumes_with_all_sites, 0, 4);
+    tcase_add_test(tc, the_rounds_after_the_checkpoint_of_a_site_count_when_the_swarm_resumes);
     suite_add_tcase(suite, tc);
     return suite;
 }
