@@ -27,8 +27,6 @@ static const double LEVEL_SHARE_MIN = 1e-12;
 static const double LEVEL_MIN = 1e-100;
 /* The trace is a difference too. Below this share of 1 / c, it may be only rounding errors. */
 static const double TRACE_SHARE_MIN = 1e-6;
-/* Above this, the terms that underflow do not change a sum of squares. */
-static const double SQUARES_MIN = 0x1p-960;
 
 void
 p2pi_inverse_init(p2pi_sketched_inverse *self, const double *scales, size_t columns, p2pi_lbfgs_memory *memory)
@@ -64,15 +62,11 @@ p2pi_inverse_restart(p2pi_sketched_inverse *self)
 
 /* ---- products */
 
-/* out = a b, entry by entry. */
+/* v = v a, entry by entry. */
 static void
-multiply(p2p_vec out, p2p_vec a, p2p_vec b)
+multiply(p2p_vec v, p2p_vec a)
 {
-    const double *left = a.data, *right = b.data;
-    double *product = out.data;
-
-    for (size_t k = 0; k < out.dim; k++)
-        product[k] = left[k] * right[k];
+    p2p_map(P2P_MAP_PRODUCT, v, (p2p_operands){ .x = p2p_view_of(a) });
 }
 
 P2PI_CLONES static double
@@ -100,7 +94,7 @@ scaled_length(const p2pi_sketched_inverse *self, p2p_vec v, p2p_formula formula)
     const double sum = formula == P2P_MAP_PRODUCT ? squares_of_products(v.dim, v.data, self->t.data)
                                                   : squares_of_quotients(v.dim, v.data, self->t.data);
 
-    if (sum > SQUARES_MIN && sum < 1 / SQUARES_MIN)
+    if (p2pi_squares_are_in_range(sum))
         return sqrt(sum);
     p2pi_assign(self->work, v);
     p2p_map(formula, self->work, (p2p_operands){ .x = p2p_view_of(self->t) });
@@ -136,7 +130,8 @@ p2pi_inverse_factorise(p2pi_sketched_inverse *self)
     for (size_t j = 0; j < self->head->columns; j++) {
         const p2p_vec w = p2pi_nth(self->factors, j);
 
-        multiply(self->work, p2pi_nth(self->columns, j), self->is_free);
+        p2pi_assign(self->work, p2pi_nth(self->columns, j));
+        multiply(self->work, self->is_free);
         invert(self, j, self->work, w);
         p2p_vec_scale(w, 1 / sqrt(1 + fabs(p2pi_inner(w, self->work))));
     }
@@ -147,10 +142,11 @@ p2pi_inverse_apply(const void *inverse, p2p_vec v)
 {
     const p2pi_sketched_inverse *self = inverse;
 
-    multiply(self->work, v, self->t);
-    multiply(self->work, self->work, self->is_free);
+    p2pi_assign(self->work, v);
+    multiply(self->work, self->t);
+    multiply(self->work, self->is_free);
     invert(self, self->head->columns, self->work, v);
-    multiply(v, v, self->t);
+    multiply(v, self->t);
     p2p_vec_scale(v, self->head->gamma);
 }
 

@@ -6,6 +6,7 @@
 #ifndef P2PI_SUM_H
 #define P2PI_SUM_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 static inline double
@@ -15,6 +16,13 @@ p2pi_sum_fold(double *a)
         for (size_t j = 0; j < half; j++)
             a[j] += a[j + half];
     return a[0];
+}
+
+/** Returns true if a sum of squares has not overflowed, and is too large to be changed by terms that underflow. */
+static inline bool
+p2pi_squares_are_in_range(double sum)
+{
+    return sum > 0x1p-960 && sum < 0x1p1000;
 }
 
 /** Add the expression term for i = 0 .. n-1, which uses the variable named by i, to the accumulators a[16]. If more

@@ -160,7 +160,7 @@ p2p_vec_norm2(p2p_view x)
     int exponent;
     double scaled = 0;
 
-    if (sum > 0x1p-960 && sum < 0x1p1000)
+    if (p2pi_squares_are_in_range(sum))
         return sqrt(sum);
     largest = p2p_vec_norminf(x);
     if (largest == 0 || !isfinite(largest))

@@ -80,6 +80,5 @@ p2pi_inspection_result(p2pi_inspection *self, p2p_view x)
     sum = p2pi_sum_fold(self->sum);
     if (self->norm == P2PI_NORM_1)
         return sum;
-    /* Outside this range the squares may have underflowed or overflowed, so the norm is recomputed. */
-    return sum > 0x1p-960 && sum < 0x1p1000 ? sqrt(sum) : p2p_vec_norm2(x);
+    return p2pi_squares_are_in_range(sum) ? sqrt(sum) : p2p_vec_norm2(x);
 }
