@@ -14,7 +14,10 @@
 enum { WILD_RISE = 10000 };
 /*
  * A gradient waits for the memory, but a Hessian runs at the speed of BLAS. Up to so many entries for each direction
- * of a sketch, the whole Hessian of a built-in problem was cheaper than the probes.
+ * of a sketch, the Hessian of a built-in problem replaces the probes, which take two gradients per direction. For a
+ * dense logistic regression with 2,000 or 10,000 rows and one thread of OpenBLAS, both took the same time at 14 entries
+ * per direction with 50 columns, at 15 to 17 with 200, and at 17 to 21 with 800. The limit is lower, because these
+ * times omit the products with the Hessian.
  */
 enum { ENTRIES_PER_DIRECTION = 12 };
 
