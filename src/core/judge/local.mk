@@ -17,6 +17,7 @@ libinternal_la_SOURCES += \
 	%D%/numerics/check_sums.c %D%/numerics/check_sums.h \
 	%D%/numerics/drift.c %D%/numerics/drift.h \
 	%D%/numerics/slope_test.c %D%/numerics/slope_test.h \
+	%D%/numerics/stopping_rules.c %D%/numerics/stopping_rules.h \
 	%D%/preconditioning/check_precond.h \
 	%D%/preconditioning/fallback_point.c \
 	%D%/preconditioning/precond_sketch.c \

@@ -1,6 +1,7 @@
 /* Decides when gossip-lbfgs has a result, or can do no more (lbfgs_verdict.h). */
 #include "core/lbfgs/lbfgs_verdict.h"
 
+#include "core/judge/numerics/stopping_rules.h"
 #include "core/preconditioner/curvature/precond_builder.h"
 #include "core/problem/limits.h"
 #include "core/problem/residual.h"
@@ -66,12 +67,6 @@ p2pi_lbfgs_verdict_restart(p2pi_lbfgs_verdict *self)
 }
 
 static double
-tolerance_or(const p2pi_lbfgs_verdict *self, double usual)
-{
-    return isnan(self->tolerance) ? usual : self->tolerance;
-}
-
-static double
 epsilon_of(const p2pi_lbfgs_verdict *self)
 {
     return p2p_dtype_epsilon(self->problem->type);
@@ -92,7 +87,8 @@ objective_of(const p2pi_lbfgs_verdict *self)
 static double
 goal_of_bound(const p2pi_lbfgs_verdict *self)
 {
-    return tolerance_or(self, fmax(self->problem->precision, epsilon_of(self) / 2) * fabs(objective_of(self)));
+    return p2pi_tolerance_or(self->tolerance,
+                             fmax(self->problem->precision, epsilon_of(self) / 2) * fabs(objective_of(self)));
 }
 
 /* ---- the certificate */
@@ -125,7 +121,7 @@ certify(p2pi_lbfgs_verdict *self, p2pi_evidence e, size_t nodes)
                                         .optimality = bound.error,
                                         .goal = bound.goal,
                                         .value = e.value / e.weight };
-    self->result.passes = isfinite(bound.goal) && bound.error <= tolerance_or(self, bound.goal);
+    self->result.passes = bound.error <= p2pi_goal_of_bound(&bound, self->tolerance);
 }
 
 static bool
@@ -150,14 +146,13 @@ may_test(const p2pi_lbfgs_verdict *self)
 static double
 share_without_offset(const p2pi_lbfgs_verdict *self, double goal)
 {
-    const p2pi_spans spans = { .problem = self->problem,
-                               .x = self->model->b.data,
-                               .start = self->model->start.data,
-                               .sorted = self->work.data,
-                               .least = p2pi_least_span(goal),
-                               .may_be_warm = true };
+    const p2pi_offset_test test = { .problem = self->problem,
+                                    .x = self->model->b.data,
+                                    .start = self->model->start.data,
+                                    .work = self->work.data,
+                                    .may_be_warm = true };
 
-    return p2pi_may_have_offset(self->problem) ? p2pi_spans_share(&spans) : 1;
+    return p2pi_may_have_offset(self->problem) ? p2pi_share_without_offset(test, goal) : 1;
 }
 
 /* What the sums of a trip say about the errors of t g. */
@@ -168,15 +163,14 @@ typedef struct {
     bool is_floor; /* they explain the slope */
 } gradient_errors;
 
-/* At the floor, no method could do better, so an offset is no reason to demand more. */
 static void
 pass_if_below(p2pi_lbfgs_verdict *self, p2pi_lbfgs_result result, double normwise, double margin, bool is_floor)
 {
-    const double goal = tolerance_or(self, result.goal);
+    const double goal = p2pi_tolerance_or(self->tolerance, result.goal);
 
     result.value = objective_of(self);
     result.passes = result.optimality * margin <= goal &&
-                    (is_floor || normwise * margin <= goal * share_without_offset(self, goal));
+                    p2pi_meets_without_offset(normwise * margin, goal, share_without_offset(self, goal), is_floor);
     if (result.passes)
         self->result = result;
 }
@@ -215,7 +209,7 @@ test_diagonal(p2pi_lbfgs_verdict *self, gradient_errors e)
                                        .goal = p2pi_residual_goal(self->problem) };
 
     self->progress->has_missed_axis = isfinite(m.distance) && m.distance > IMPLIED_SHARE * sqrt(goal);
-    if (m.distance <= tolerance_or(self, goal) &&
+    if (m.distance <= p2pi_tolerance_or(self->tolerance, goal) &&
         m.optimality * TEST_MARGIN <= rate * rate * IMPLIED_SHARE * sqrt(goal))
         pass_if_below(self, result, m.optimality, TEST_MARGIN, e.is_floor);
 }

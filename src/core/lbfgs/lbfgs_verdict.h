@@ -1,5 +1,5 @@
 /*
- * The stopping rules of gossip-lbfgs. A built-in problem ends with the certificate of the convergence checks
+ * Measures the optimality of gossip-lbfgs for the rules of core/judge/numerics/stopping_rules.h. A built-in problem ends with the certificate of the convergence checks
  * (core/problem/bound.h), and a user's problem with the final test (final_test.h). If the method can make no further
  * progress and has neither, it is *exhausted*, and leaves the decision to the checks.
  *

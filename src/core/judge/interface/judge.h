@@ -6,11 +6,12 @@
  *
  * Every site has a judge, because any of them may have to lead the checks, and is then called the root. A check is:
  *
- *     each site  p2pi_judge_begin_check, and some rounds later p2pi_terms_copy_iterate
- *     root       p2pi_judge_iterates chooses the point from the sum of these copies
- *     each site  p2pi_terms_begin and p2pi_terms_compute at that point
+ *     each site  p2pi_judge_hear with the previous result, p2pi_judge_begin_check, and p2pi_judge_round after each round
+ *     each site  p2pi_terms_copy_iterate. On the way to the root, p2pi_terms_add_iterates and p2pi_terms_round_iterates
+ *     root       p2pi_judge_iterates chooses the point from that sum
+ *     each site  p2pi_terms_follow with the root's request, and p2pi_terms_begin and p2pi_terms_compute at the point
+ *     each site  p2pi_terms_add for its children, and p2pi_terms_describe and p2pi_terms_write_details for its parent
  *     root       p2pi_judge_gradients asks for a further point, or gives a result
- *     each site  p2pi_judge_hear
  *
  * A check may also measure the curvature, from which the root builds a preconditioner for all sites
  * (core/preconditioner/precond.h). The rounds between two preconditioners form a *restart cycle*. Time is counted in
@@ -45,7 +46,7 @@ typedef struct {
     p2p_problem *problem;
     p2p_problem *validation; /* for the final check; may be NULL */
     const p2pi_configuration *values;
-    const p2pi_grant *grants; /* by p2pi_feature */
+    const p2pi_grant *grants; /* from p2pi_plan_checks */
     unsigned flags;           /* P2PI_CHECKS_* */
     size_t dim;               /* of the iterate */
     p2p_dtype type;
@@ -54,7 +55,7 @@ typedef struct {
     size_t round_overhead,
         check_overhead; /* bytes of the headers of a message, which count for the cost of a check */
     p2pi_arena *arena;
-    void (*log)(const void *user, p2p_log_level level, const char *line);
+    void (*log)(const void *user, p2p_log_level level, const char *line); /* not NULL */
     const void *user;
 } p2pi_judge_setting;
 
@@ -65,11 +66,11 @@ typedef struct {
     uint64_t bits;                    /* that the method has sent */
     uint64_t first_rounds;            /* of the method that has handed over to the present one; 0: there was none */
     double first_curvature;           /* the least that it has met; 0: unknown */
-    uint64_t timestamp, point_digest; /* identify the check and its point */
+    uint64_t timestamp, point_digest; /* identify the point. The first grows, and the second seeds its probes */
     uint64_t copied;                  /* hop at which the iterates were copied */
     uint32_t countdown;               /* hops until they are, or with `is_ending` until the run ends */
     uint64_t hops_max;                /* that a check takes if no site is absent or late */
-    uint64_t contributors;            /* sites in the sum */
+    uint64_t contributors;            /* sites in this site's sum so far */
     uint64_t tree_digest, tree_size;  /* of the sites that can take part */
     uint32_t tree_depth, diameter;
     double graph_changed_at; /* NaN: never */
@@ -81,7 +82,7 @@ typedef struct {
     bool is_ending;       /* a result has ended the run */
     bool lacks_start;     /* this site has joined, and has not yet seen a check begin */
     bool has_handed_over;
-    bool repeats;       /* a finished run has resumed, and its solution is being checked again */
+    bool repeats;       /* a finished run has resumed, and its stored solution replaces the mean */
     bool had_converged; /* with `repeats`: that run had met its tolerance */
 } p2pi_check_facts;
 
@@ -151,7 +152,7 @@ void p2pi_judge_resign(p2pi_judge *self);
 
 /** Call after each round. */
 void p2pi_judge_round(p2pi_judge *self, const p2pi_check_facts *facts, const p2pi_round_outcome *round);
-/** Report the method's step size, from which the root can tell that the preconditioner no longer fits. */
+/** Report the method's step size in each hop. From it, the root can tell that the preconditioner no longer fits. */
 void p2pi_judge_note_step(p2pi_judge *self, double step);
 /** Returns true if the first check starts immediately, because it is final or supplies the first preconditioner. */
 bool p2pi_judge_starts_at_once(const p2pi_judge *self);
@@ -186,9 +187,9 @@ const p2pi_precond *p2pi_judge_stored_precond(const p2pi_judge *self);
 const p2pi_precond *p2pi_judge_precond(const p2pi_judge *self);
 /** Returns true if a preconditioner of this run may have a matrix. */
 bool p2pi_judge_allows_matrix(const p2pi_judge *self);
-/** Returns true if these bytes from another site are a valid preconditioner, which asks nothing that is forbidden. */
+/** Returns true if these bytes from another site, whose length the caller has checked, are a valid preconditioner, which asks nothing that is forbidden. */
 bool p2pi_judge_accepts_precond(const p2pi_judge *self, const void *bytes, bool has_matrix);
-/** Install them. Returns false if their matrix does not fit, so that p2pi_judge_drop_matrix has been applied. */
+/** Install them in any case. Returns false if their matrix did not fit, so that p2pi_judge_drop_matrix followed. */
 bool p2pi_judge_adopt_precond(p2pi_judge *self, const p2pi_check_facts *facts, const void *bytes);
 /** As above, for bytes that end before the matrix. Returns true if they are valid and newer, and so were installed. */
 bool p2pi_judge_adopt_scales(p2pi_judge *self, const p2pi_check_facts *facts, const void *bytes);

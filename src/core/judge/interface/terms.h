@@ -82,9 +82,12 @@ p2pi_terms_layout p2pi_terms_describe(const p2pi_judge *self);
 size_t p2pi_terms_detail_bytes(const p2pi_judge *self, const p2pi_terms_layout *layout);
 /** The layout may omit the matrices that p2pi_terms_describe has announced. */
 void p2pi_terms_write_details(const p2pi_judge *self, const p2pi_terms_layout *layout, uint8_t *out);
-/** Returns false if a number is out of range. A single NaN would corrupt every sum. */
+/**
+ * Returns false if a number is out of range. The layout must be allowed, and give the length of the details. The caller
+ * tests the vector. An invalid sketch or Jacobian only voids that part when it is added.
+ */
 bool p2pi_terms_are_valid(const p2pi_judge *self, const p2pi_terms_layout *layout, const uint8_t *details);
-/** Add valid sums. Returns false if their sender has measured with another preconditioner, and needs this one. */
+/** Add valid sums in any case. Returns false if their sender has measured with another preconditioner, and needs this one. */
 bool p2pi_terms_add(p2pi_judge *self, const p2pi_terms_layout *layout, p2p_view sum, const uint8_t *details);
 
 /* ---- the final check (kind_final.c) */

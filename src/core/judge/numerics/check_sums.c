@@ -8,6 +8,7 @@
  */
 #include "core/judge/numerics/check_sums.h"
 
+#include "core/judge/numerics/stopping_rules.h"
 #include "core/preconditioner/jacobian/jacobian_probes.h"
 
 #include <math.h>
@@ -45,7 +46,7 @@ largest_allowed_residual(const p2pi_check_sums *self)
 double
 p2pi_check_sums_goal(const p2pi_check_sums *self, double tolerance)
 {
-    return fmin(largest_allowed_residual(self), isnan(tolerance) ? p2pi_residual_goal(self->problem) : tolerance);
+    return fmin(largest_allowed_residual(self), p2pi_tolerance_or(tolerance, p2pi_residual_goal(self->problem)));
 }
 
 bool

@@ -298,7 +298,7 @@ p2pi_check_note_progress(p2pi_judge *self, double measure_value, double goal)
 double
 p2pi_check_tolerance_or(const p2pi_judge *self, double automatic)
 {
-    return p2pi_check_has_auto_tolerance(self) ? automatic : self->values->tolerance;
+    return p2pi_tolerance_or(self->values->tolerance, automatic);
 }
 
 bool
@@ -317,14 +317,13 @@ double
 p2pi_check_span_share(p2pi_judge *self, double goal)
 {
     const bool is_vi = (self->problem->flags & P2P_PROBLEM_VI) != 0;
-    const p2pi_spans spans = { .problem = self->problem,
-                               .x = self->point.data,
-                               .start = self->start.data,
-                               .sorted = self->work.data,
-                               .least = p2pi_least_span(goal),
-                               .may_be_warm = !is_vi && p2pi_check_has_auto_tolerance(self) };
+    const p2pi_offset_test test = { .problem = self->problem,
+                                    .x = self->point.data,
+                                    .start = self->start.data,
+                                    .work = self->work.data,
+                                    .may_be_warm = !is_vi && p2pi_check_has_auto_tolerance(self) };
 
-    return self->start.dim > 0 && self->start.type == P2P_F64 ? p2pi_spans_share(&spans) : 1;
+    return self->start.dim > 0 && self->start.type == P2P_F64 ? p2pi_share_without_offset(test, goal) : 1;
 }
 
 void

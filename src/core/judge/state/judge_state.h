@@ -9,6 +9,7 @@
 #include "core/judge/numerics/check_schedule.h"
 #include "core/judge/numerics/check_sums.h"
 #include "core/judge/numerics/slope_test.h"
+#include "core/judge/numerics/stopping_rules.h"
 #include "core/judge/state/check_kind.h"
 #include "core/preconditioner/curvature/precond_builder.h"
 #include "core/preconditioner/optimality/descent_ray.h"

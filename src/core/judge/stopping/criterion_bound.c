@@ -64,11 +64,7 @@ try_penalty(p2pi_judge *self, p2pi_bound *b)
     return P2P_OK;
 }
 
-/*
- * The bound is valid only up to b.limit; above that, the check has no measure and reports show the residual. At a
- * huge point the goal can overflow, which must not count as success.
- * Test: test_a_goal_that_has_overflowed_is_not_met.
- */
+/* The bound is valid only up to b.limit; above that, the check has no measure and reports show the residual. */
 p2p_status
 p2pi_assess_bound(p2pi_judge *self, p2pi_assessment *a)
 {
@@ -95,12 +91,10 @@ p2pi_assess_bound(p2pi_judge *self, p2pi_assessment *a)
             .measure_value = b.error, .goal = b.goal, .duality_gap = NAN, .measure = P2P_MEASURE_SUBOPTIMALITY_BOUND
         };
     }
-    a->goal = fmin(b.limit, p2pi_check_tolerance_or(self, b.goal));
+    a->goal = p2pi_goal_of_bound(&b, self->values->tolerance);
     p2pi_check_note_progress(self, b.error, a->goal);
-    if (is_at_floor(self, &b))
+    if (a->goal > 0 && is_at_floor(self, &b))
         a->goal = fmax(a->goal, a->measure_value);
-    if (isinf(a->goal)) /* it has overflowed, and any point would meet it */
-        a->goal = 0;
     if (p2pi_meets_goal(a))
         return P2P_OK;
     if (has_stalled_in_noise(self, &b))

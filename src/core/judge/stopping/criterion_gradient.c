@@ -46,7 +46,7 @@ discount_offset(p2pi_judge *self, p2pi_assessment *a)
     const double goal = p2pi_check_tolerance_or(self, a->found.goal);
     const double share = p2pi_check_span_share(self, fmin(goal, a->found.goal));
 
-    if (share == 1 || a->measure_value <= share * goal || is_at_noise(self, a))
+    if (share == 1 || p2pi_meets_without_offset(a->measure_value, goal, share, is_at_noise(self, a)))
         return;
     a->measure_value /= share;
     a->found.measure_value = a->measure_value;
