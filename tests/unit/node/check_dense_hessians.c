@@ -2,7 +2,7 @@
 #include "core/base/arena.h"
 #include "core/base/clock.h"
 #include "core/base/sparse/sparse_lu.h"
-#include "core/judge/stopping/criteria.h"
+#include "core/judge/interface/terms.h"
 #include "core/node/common/outbox.h"
 #include "swarms.h"
 
@@ -36,24 +36,26 @@ void *__real_p2pi_arena_try(p2pi_arena *self, size_t bytes);
 void *__wrap_p2pi_arena_try(p2pi_arena *self, size_t bytes);
 bool __real_p2pi_dense_spectrum(size_t n, const double *a, double *values, double *vectors, bool wants_vectors);
 bool __wrap_p2pi_dense_spectrum(size_t n, const double *a, double *values, double *vectors, bool wants_vectors);
-void __real_p2pi_attempt_begin_if_due(p2pi_judge *self);
-void __wrap_p2pi_attempt_begin_if_due(p2pi_judge *self);
-void __wrap_p2pi_descent_plan(p2pi_judge *self, const p2pi_assessment *a, p2pi_judgement *j);
+__typeof__(p2pi_plan_checks) __real_p2pi_plan_checks, __wrap_p2pi_plan_checks;
+__typeof__(p2pi_terms_allow_trips) __wrap_p2pi_terms_allow_trips;
 bool __real_p2pi_sparse_lu_factorise(p2pi_sparse_lu *self);
 bool __wrap_p2pi_sparse_lu_factorise(p2pi_sparse_lu *self);
 
 void
-__wrap_p2pi_attempt_begin_if_due(p2pi_judge *self)
+__wrap_p2pi_plan_checks(p2pi_grant grants[P2PI_FEATURES], const p2pi_configuration *values,
+                        const p2p_problem *problem, bool restarts)
 {
-    if (allows_attempts)
-        __real_p2pi_attempt_begin_if_due(self);
+    __real_p2pi_plan_checks(grants, values, problem, restarts);
+    if (!allows_attempts)
+        grants[P2PI_NEWTON_RESTARTS] = p2pi_rule_out("the test needs a dense Hessian");
 }
 
-/* A descent attempt would solve the problem before it gets any matrix. */
-void
-__wrap_p2pi_descent_plan(p2pi_judge *self, const p2pi_assessment *a, p2pi_judgement *j)
+/* A descent attempt would solve the problem before it gets any matrix, and no grant denies only that. */
+bool
+__wrap_p2pi_terms_allow_trips(const p2pi_judge *self)
 {
-    (void)self, (void)a, (void)j;
+    (void)self;
+    return false;
 }
 
 bool

@@ -1,5 +1,4 @@
 /* Newton attempts despite scarce memory and slow links. The linker redirects several functions to this file. */
-#include "core/judge/state/judge_state.h"
 #include "core/node/protocol/components.h"
 #include "core/preconditioner/jacobian/jacobian_probes.h"
 #include "core/preconditioner/newton/valley_test.h"
@@ -11,7 +10,8 @@
 enum { NODES = 3, MATRIX_BYTES = 3000 };
 
 typedef enum { SMALL_VI, SPARSE_MINIMISATION, DENSE_VI, SPARSE_VI } test_problem;
-static const size_t DIMS[] = { [SMALL_VI] = 20, [SPARSE_MINIMISATION] = 130, [DENSE_VI] = 101, [SPARSE_VI] = 130 };
+/* With 130 entries, the minimisation would earn a dense Hessian, which would take the place of its second attempt. */
+static const size_t DIMS[] = { [SMALL_VI] = 20, [SPARSE_MINIMISATION] = 200, [DENSE_VI] = 101, [SPARSE_VI] = 130 };
 
 static struct {
     test_problem problem;
@@ -33,8 +33,6 @@ p2pi_packet *__real_p2pi_outbox_packet(p2pi_outbox *self, const p2pi_header *hea
 p2pi_packet *__wrap_p2pi_outbox_packet(p2pi_outbox *self, const p2pi_header *header, const void *payload);
 p2pi_jacobian_probes *__real_p2pi_jacobian_probes_new(const p2p_problem *problem, const p2pi_precond *precond);
 p2pi_jacobian_probes *__wrap_p2pi_jacobian_probes_new(const p2p_problem *problem, const p2pi_precond *precond);
-bool __wrap_p2pi_check_matrix_pays_off(const p2pi_judge *self, double residual, double goal);
-p2pi_sketch_order __wrap_p2pi_check_order_sketch(const p2pi_judge *self);
 __typeof__(p2pi_valley_test_new) __real_p2pi_valley_test_new, __wrap_p2pi_valley_test_new;
 __attribute__((visibility("default"))) void *SuiteSparse_malloc(size_t count, size_t size);
 
@@ -42,22 +40,6 @@ static const p2pi_judge *
 checks_of(size_t rank)
 {
     return p2pi_checker_judge(p2pi_sim_run_machine(trial.run, rank)->periodic_checks);
-}
-
-/* Sketches would only make each of the many runs slower. */
-p2pi_sketch_order
-__wrap_p2pi_check_order_sketch(const p2pi_judge *self)
-{
-    (void)self;
-    return (p2pi_sketch_order){ 0 };
-}
-
-/* A dense Hessian would otherwise take the place of the second attempt. */
-bool
-__wrap_p2pi_check_matrix_pays_off(const p2pi_judge *self, double residual, double goal)
-{
-    (void)self, (void)residual, (void)goal;
-    return false;
 }
 
 p2pi_jacobian_probes *
@@ -101,7 +83,8 @@ SuiteSparse_malloc(size_t count, size_t size)
 p2pi_packet *
 __wrap_p2pi_outbox_packet(p2pi_outbox *self, const p2pi_header *header, const void *payload)
 {
-    if (trial.is_counting && checks_of(header->sender)->sums.jacobian != NULL && header->payload > MATRIX_BYTES) {
+    if (trial.is_counting && header->payload > MATRIX_BYTES &&
+        p2pi_terms_describe(checks_of(header->sender)).jacobian_bytes > 0) {
         trial.packets++;
         if (++trial.allocations == trial.refused)
             return NULL;

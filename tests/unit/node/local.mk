@@ -63,7 +63,7 @@ check_newton_restarts_CPPFLAGS = $(unit_cppflags)
 check_newton_restarts_CFLAGS = $(unit_cflags)
 check_newton_restarts_LDADD = $(unit_ldadd)
 check_newton_restarts_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=calloc,--wrap=p2pi_outbox_packet,--wrap=p2pi_jacobian_probes_new \
-	-Wl,--wrap=p2pi_check_matrix_pays_off,--wrap=p2pi_check_order_sketch,--wrap=p2pi_valley_test_new
+	-Wl,--wrap=p2pi_valley_test_new
 
 check_PROGRAMS += check_dense_hessians
 TESTS += check_dense_hessians
@@ -72,7 +72,7 @@ check_dense_hessians_CPPFLAGS = $(unit_cppflags)
 check_dense_hessians_CFLAGS = $(unit_cflags)
 check_dense_hessians_LDADD = $(unit_ldadd)
 check_dense_hessians_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=p2pi_arena_try,--wrap=p2pi_dense_spectrum,--wrap=p2pi_outbox_packet \
-	-Wl,--wrap=p2pi_attempt_begin_if_due,--wrap=p2pi_descent_plan,--wrap=p2pi_sparse_lu_factorise
+	-Wl,--wrap=p2pi_plan_checks,--wrap=p2pi_terms_allow_trips,--wrap=p2pi_sparse_lu_factorise
 
 # These have a program of their own, so that they run under the sanitizers even where check_node would take too long.
 check_PROGRAMS += check_forgeries
