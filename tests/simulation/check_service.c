@@ -10,7 +10,7 @@
  * service_reach_optimum fails unless all running sites publish the optimum of their current data within the given
  * seconds. An independent solver checks each published model.
  */
-#include "core/node/checks/waves/check_waves.h"
+#include "core/node/checks/common/check_message.h"
 #include "core/node/protocol/components.h"
 #include "core/node/protocol/continuous/continuous_mode.h"
 #include "core/node/protocol/shutdown/shutdown.h"
@@ -589,16 +589,31 @@ forge_round(size_t sender)
     skip_to(sender, 3900000000);
 }
 
+static const p2pi_precond *
+precond_of(size_t rank)
+{
+    return p2pi_judge_stored_precond(p2pi_checker_judge(machine_of(rank)->periodic_checks));
+}
+
 /* Spreads a preconditioner with the largest possible timestamp, so that no honest one would count as newer. */
 static void
 forge_precond(size_t sender)
 {
-    p2pi_checker *checks = machine_of(sender)->periodic_checks;
+    p2pi_machine *machine = machine_of(sender);
+    double memory[FEATURES * FEATURES + 64] = { 0 };
+    uint8_t payload[P2PI_CHECK_MESSAGE_MAX + sizeof memory];
+    const p2pi_precond *own = precond_of(sender);
+    const p2pi_precond forged = p2pi_precond_in(memory, own->dim, own->head->has_matrix);
+    const p2pi_check_message m = { .wave = P2PI_WAVE_PRECOND, .flags = own->head->has_matrix ? P2PI_HAS_HESSIAN : 0 };
+    const size_t start = p2pi_check_message_write(payload, &m), bytes = p2pi_precond_length(own->dim, *own->head);
 
-    p2pi_precond_seal(checks->precond, UINT64_MAX, machine_of(sender)->node.round);
-    p2pi_check_pass_on_precond(checks, P2PI_NOBODY);
+    ck_assert_uint_le(bytes, sizeof memory);
+    memcpy(memory, own->head, bytes);
+    p2pi_precond_seal(&forged, UINT64_MAX, machine->node.round);
+    memcpy(payload + start, memory, bytes);
+    p2pi_outbox_flood(machine->outbox, P2PI_NOBODY, P2PI_CHECK, payload, start + bytes);
     ck_ok(service_run(&sites, 10));
-    ck_assert(machine_of(2)->periodic_checks->precond->head->timestamp == UINT64_MAX);
+    ck_assert(precond_of(2)->head->timestamp == UINT64_MAX);
 }
 
 static int
@@ -635,7 +650,7 @@ START_TEST(a_removal_ends_the_harm)
     for (size_t rank = 0; rank < 3; rank++) {
         check_rows(rank, 1);
         ck_assert_uint_lt(sites.sites[rank].round, 10000);
-        ck_assert_uint_lt(machine_of(rank)->periodic_checks->precond->head->timestamp >> 32, 10000);
+        ck_assert_uint_lt(precond_of(rank)->head->timestamp >> 32, 10000);
         ck_assert_uint_eq(machine_of(rank)->node.graph.down, 0);
     }
 }
@@ -697,7 +712,7 @@ START_TEST(a_removed_key_ends_the_harm_without_seats)
     p2pi_machine_client(machine_of(2)).changed(machine_of(2), 1, P2PI_LINK_REMOVED);
     ck_ok(service_reach_optimum(&sites, SOON));
     ck_assert_uint_lt(sites.sites[1].round, 10000);
-    ck_assert_uint_lt(machine_of(1)->periodic_checks->precond->head->timestamp >> 32, 10000);
+    ck_assert_uint_lt(precond_of(1)->head->timestamp >> 32, 10000);
 }
 END_TEST
 

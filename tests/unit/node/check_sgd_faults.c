@@ -382,7 +382,7 @@ survives_fault(const char *const *keys, int fault, size_t rank, double at)
     start_small(keys[0], keys[1]);
     run_to(2);
     pass_seconds(at);
-    if (node(0)->final_check->s->wave == P2PI_WAVE_END)
+    if (p2pi_checker_is_ending(node(0)->final_check))
         return false;
     if (fault == PARTITION)
         p2pi_sim_side(p2pi_sim_run_network(run), rank, 1);
