@@ -56,6 +56,16 @@ check_node_CPPFLAGS = $(unit_cppflags)
 check_node_CFLAGS = $(unit_cflags)
 check_node_LDADD = $(unit_ldadd)
 
+check_PROGRAMS += check_tree_waves
+TESTS += check_tree_waves
+check_tree_waves_SOURCES = %D%/check_tree_rules.c %D%/check_tree_waves.c %D%/stub_judge.c %D%/stub_judge.h \
+	%D%/swarms.c %D%/swarms.h
+check_tree_waves_CPPFLAGS = $(unit_cppflags)
+check_tree_waves_CFLAGS = $(unit_cflags)
+check_tree_waves_LDADD = $(unit_ldadd)
+check_tree_waves_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=p2pi_judge_first_delay,--wrap=p2pi_judge_try_hurry \
+	-Wl,--wrap=p2pi_judge_iterates,--wrap=p2pi_judge_gradients
+
 check_PROGRAMS += check_newton_restarts
 TESTS += check_newton_restarts
 check_newton_restarts_SOURCES = %D%/check_affine_vi.c %D%/check_newton_restarts.c %D%/swarms.c %D%/swarms.h
