@@ -206,6 +206,24 @@ START_TEST(a_short_absence_concerns_only_the_neighbours)
 }
 END_TEST
 
+/*
+ * Nodes 2 and 3 crash after half of the round limit, and node 2 returns first. If it reported its edge to node 3 as
+ * failed, the tree would change, and the check in progress would be lost. With the default method it fetches no
+ * model, and so joins in round 0.
+ */
+START_TEST(a_late_restart_keeps_its_grace)
+{
+    begin((setup){ .nodes = 6 }, KEYS("topology=ring", "tolerance=1e-100", "rounds=400"));
+    run_node_to_round(2, 210);
+    p2pi_sim_run_kill(run, 3);
+    crash_for(2, 5);
+    run_for(15);
+    ck_ok(p2pi_sim_run_revive(run, 3));
+    run_node_to_round(0, 260);
+    ck_with_log(&out, isnan(p2pi_sim_run_machine(run, 0)->node.graph.changed_at), "%s", "the graph has changed");
+}
+END_TEST
+
 /* Node 2 crashes for good. The opposite node counts it until the grace period of 300 s has passed. */
 START_TEST(a_node_that_stays_away_costs_the_grace)
 {
@@ -864,6 +882,7 @@ grace_suite(void)
 
     tcase_add_checked_fixture(tc, NULL, end);
     tcase_add_loop_test(tc, a_short_absence_concerns_only_the_neighbours, 4, 24);
+    tcase_add_test(tc, a_late_restart_keeps_its_grace);
     tcase_add_test(tc, a_node_that_stays_away_costs_the_grace);
     tcase_add_test(tc, restarts_do_not_keep_the_dual_vectors_of_a_lost_site);
     tcase_add_test(tc, restarts_do_not_renew_the_grace_of_a_lost_site);

@@ -12,6 +12,7 @@ struct p2pi_grace {
         bool is_down;
         bool is_new;         /* the edge leads to the new member of a seat, and has not been up yet */
         uint32_t round;      /* of the failure */
+        uint32_t skipped;    /* node->skipped at that time */
         double since, until; /* start and end of the grace period */
     } of[];
 };
@@ -36,6 +37,7 @@ p2pi_grace_note(p2pi_grace *self, size_t i, bool is_up)
 
     if (!is_up && !self->of[i].is_down) {
         self->of[i].round = node->round;
+        self->of[i].skipped = node->skipped;
         self->of[i].since = node->now;
         self->of[i].until = is_off_roster ? node->now : node->now + node->grace;
     }
@@ -77,10 +79,16 @@ p2pi_grace_end(p2pi_grace *self)
  * run, which would end without a convergence check. Unless the user has set return-timeout, it may use half of the
  * rounds that remained at the failure, leaving the rest for the other nodes to converge. For example, after a failure
  * in round 200 of 1000 it lasts until round 600 at most. Test: the_result_of_the_last_check_passes_a_failure.
+ *
+ * Skipped rounds do not count as waiting. A restarted node finds its edges down in round 0, and would otherwise report
+ * them all at once in the second half of a run. Test: a_late_restart_keeps_its_grace.
  */
 static bool
-needs_rounds(const p2pi_node_state *node, uint32_t failed_in)
+needs_rounds(const p2pi_grace *self, size_t i)
 {
+    const p2pi_node_state *node = self->node;
+    const uint32_t failed_in = self->of[i].round + (node->skipped - self->of[i].skipped);
+
     return isnan(node->values->return_timeout) && 2 * (int64_t)node->round > node->values->rounds + failed_in;
 }
 
@@ -90,7 +98,7 @@ p2pi_grace_left(const p2pi_grace *self, size_t i)
     if (!p2pi_has_grace_period(self->node) || !self->of[i].is_down)
         return 0;
     /* `finished`: the neighbour has sent a final bye, so it will not return to this run. */
-    if (self->node->edges[i].finished || needs_rounds(self->node, self->of[i].round))
+    if (self->node->edges[i].finished || needs_rounds(self, i))
         return 0;
     return fmax(0, self->of[i].until - self->node->now);
 }
