@@ -228,7 +228,7 @@ START_TEST(a_node_that_returns_after_the_hand_over_follows_it)
     begin(KEYS(_i ? "topology=ring" : "topology=complete"));
     run_to(0, 5);
     p2pi_sim_run_kill(run, 2);
-    wait_for(5);
+    wait_for(10);
     ck_log(&out, "acold takes over");
     ck_ok(p2pi_sim_run_revive(run, 2));
     expect_optimum(NODES, true);
@@ -247,6 +247,26 @@ START_TEST(two_absent_sites_are_not_awaited)
     ck_ok(p2pi_sim_run_revive(run, 1));
     ck_ok(p2pi_sim_run_revive(run, 2));
     expect_optimum(NODES, true);
+}
+END_TEST
+
+/*
+ * One absent site stalls the first method, and two stall the first check of the second. A round takes 1 ms and a tick
+ * 12.5 ms, so a second costs 80 rounds instead of 1000. The rest of the limit is for finding out that nothing moves.
+ */
+START_TEST(a_stalled_method_saves_its_rounds)
+{
+    const size_t absent = 1 + (size_t)_i;
+
+    begin(KEYS("topology=complete"));
+    run_to(0, 5);
+    for (size_t rank = 1; rank <= absent; rank++)
+        p2pi_sim_run_kill(run, rank);
+    wait_for(1);
+    ck_assert_uint_lt(p2pi_machine_look(p2pi_sim_run_machine(run, 0)).round, 80 + 30);
+    for (size_t rank = 1; rank <= absent; rank++)
+        ck_ok(p2pi_sim_run_revive(run, rank));
+    expect_optimum(NODES, absent > 1);
 }
 END_TEST
 
@@ -336,6 +356,7 @@ gossip_lbfgs_suite(void)
     tcase_add_loop_test(tc, one_restart_needs_no_hand_over, 0, 12);
     tcase_add_loop_test(tc, a_node_that_returns_after_the_hand_over_follows_it, 0, 2);
     tcase_add_test(tc, two_absent_sites_are_not_awaited);
+    tcase_add_loop_test(tc, a_stalled_method_saves_its_rounds, 0, 2);
     tcase_add_test(tc, the_others_finish_without_a_lost_site);
     tcase_add_test(tc, the_counts_continue_through_the_hand_over);
     tcase_add_loop_test(tc, a_swarm_resumes_from_any_round, 0, 2);
