@@ -37,6 +37,7 @@ Suite *slow_lines_suite(void);
 Suite *broken_links_suite(void);
 Suite *checkpoint_suite(void);
 Suite *grace_suite(void);
+Suite *interrupted_checks_suite(void);
 Suite *granularity_suite(void);
 Suite *churn_suite(void);
 Suite *adaptive_timeout_suite(void);
@@ -104,6 +105,7 @@ main(void)
         stragglers_suite(),
         parallel_probes_suite(),
         grace_suite(),
+        interrupted_checks_suite(),
         rare_states_suite(),
         sketch_guards_suite(),
         faults_suite(),

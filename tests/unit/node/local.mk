@@ -13,6 +13,7 @@ check_node_SOURCES = \
 	%D%/check_events.c \
 	%D%/check_fault_costs.c \
 	%D%/check_grace.c \
+	%D%/check_interrupted_checks.c \
 	%D%/check_granularity.c \
 	%D%/check_link_state.c \
 	%D%/check_locale.c \

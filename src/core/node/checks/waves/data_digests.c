@@ -20,6 +20,9 @@
 
 #include <string.h>
 
+/* The timestamp of a digest that belongs to no check. It precedes those of all real digests. */
+enum { NO_CHECK = 1 };
+
 static const p2pi_check_data_digest *
 find_digest(const p2pi_checker *self, uint64_t timestamp)
 {
@@ -104,6 +107,18 @@ p2pi_checker_hold_point(p2pi_checker *self, p2p_view x, p2p_view g)
     spread_data_digests(self);
 }
 
+/*
+ * A neighbour that returns takes any digest as a sign that its deposits have survived (may_have_counted). If it has
+ * made none since this node saw the check begin, it gets one of no check. Otherwise every restart would void the
+ * first check of a run. Test: a_site_that_has_missed_the_first_check_does_not_void_it.
+ */
+void
+p2pi_check_vouch_for(p2pi_checker *self, size_t i)
+{
+    if (!self->lacks_start && self->of[i].data_digest.timestamp == 0)
+        self->of[i].data_digest.timestamp = NO_CHECK;
+}
+
 /* Send neighbour i this site's digest, the digest held on its behalf, and the newest outdated check. */
 void
 p2pi_check_send_data_digests(p2pi_checker *self, size_t i, size_t hop)
@@ -162,7 +177,7 @@ p2pi_check_take_data_digests(p2pi_checker *self, size_t i, const p2pi_check_mess
     note_outdated(self, m->outdated);
     if (m->of_sender.timestamp == kept->timestamp && m->of_sender.gradient_digest != kept->gradient_digest)
         note_outdated(self, kept->timestamp);
-    if (m->of_sender.timestamp > 0)
+    if (m->of_sender.timestamp > NO_CHECK)
         self->of[i].data_digest = m->of_sender;
     store_digest(self, m->of_receiver);
     if (self->s->evaluated.point_digest != 0 || m->of_receiver.timestamp <= self->data_digest.timestamp)
