@@ -87,6 +87,35 @@ run_for(double seconds)
         ck_with_log(&out, p2pi_sim_run_step(run), "%s", "the nodes have ended");
 }
 
+static bool
+has_evaluated(size_t rank, uint32_t point)
+{
+    for (size_t k = 0; k < calls[rank].count; k++)
+        if (calls[rank].points[k] == point)
+            return true;
+    return false;
+}
+
+/* Returns the latest point, other than x_0, that both nodes have evaluated, or 0. */
+static uint32_t
+checked_point(size_t rank, size_t other)
+{
+    for (size_t k = calls[rank].count; k-- > 0;)
+        if (has_evaluated(other, calls[rank].points[k]))
+            return calls[rank].points[k];
+    return 0;
+}
+
+static uint32_t
+run_to_check(size_t rank, size_t other)
+{
+    while (checked_point(rank, other) == 0) {
+        ck_assert_double_lt(now(), 250);
+        run_for(0.1);
+    }
+    return checked_point(rank, other);
+}
+
 static void
 expect_convergence(void)
 {
@@ -121,6 +150,30 @@ START_TEST(a_site_that_has_missed_the_first_check_does_not_void_it)
 }
 END_TEST
 
+/*
+ * Node 8 of a ring of 16 has missed the point. It returns while node 4, on its path to the root, is down, so that its
+ * answer is lost. The path through node 12 works, and the next request must find it. The root repeats that after at most
+ * 9 hops so early in a check, where a whole check takes 36. The limit adds 9 hops for announcing the next check.
+ */
+START_TEST(a_lost_answer_is_soon_requested_again)
+{
+    declares_constants = true;
+    begin(16, KEYS("method=acold", "topology=ring", "tolerance=1e6", "rounds=5000"));
+    run_for(3);
+    p2pi_sim_run_kill(run, 8);
+    run_to_check(0, 1);
+    run_for(16);
+    p2pi_sim_run_kill(run, 4);
+    ck_ok(p2pi_sim_run_revive(run, 8));
+    const uint32_t returned = p2pi_machine_look(p2pi_sim_run_machine(run, 0)).round;
+
+    while (out.end[0] == P2P_END_NONE)
+        run_for(1);
+    ck_assert_int_eq(out.end[0], P2P_END_TOLERANCE);
+    ck_assert_uint_le(out.round[0], returned + 9 + 9);
+}
+END_TEST
+
 Suite *
 interrupted_checks_suite(void)
 {
@@ -130,6 +183,7 @@ interrupted_checks_suite(void)
     tcase_set_timeout(tc, 120);
     tcase_add_checked_fixture(tc, NULL, end);
     tcase_add_test(tc, a_site_that_has_missed_the_first_check_does_not_void_it);
+    tcase_add_test(tc, a_lost_answer_is_soon_requested_again);
     suite_add_tcase(suite, tc);
     return suite;
 }
