@@ -33,6 +33,12 @@ p2pi_judge_start_over(p2pi_judge *self, const p2pi_check_facts *facts)
     p2pi_check_start_over(self);
 }
 
+bool
+p2pi_judge_inherit_point(p2pi_judge *self)
+{
+    return self->kind->inherit_point != NULL && self->kind->inherit_point(self);
+}
+
 void
 p2pi_judge_resign(p2pi_judge *self)
 {

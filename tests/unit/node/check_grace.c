@@ -478,9 +478,9 @@ END_TEST
 
 /*
  * The root crashes for 30 s during the last check. That costs 30 rounds, and the limit leaves an empirical 40 more
- * for the election and a new check.
+ * for the election and the rest of the check.
  */
-START_TEST(another_root_repeats_the_check_of_a_root_that_restarts)
+START_TEST(another_root_finishes_the_check_of_a_root_that_restarts)
 {
     const uint32_t last = undisturbed_rounds();
 
@@ -894,7 +894,7 @@ grace_suite(void)
     tcase_add_loop_test(tc, a_check_starts_again_if_a_node_returns_with_other_data, 0, 4);
     tcase_add_loop_test(tc, a_node_without_the_model_has_missed_the_tolerance_auto, 0, 2);
     tcase_add_test(tc, a_node_that_is_alone_at_the_end_reports_its_result);
-    tcase_add_test(tc, another_root_repeats_the_check_of_a_root_that_restarts);
+    tcase_add_test(tc, another_root_finishes_the_check_of_a_root_that_restarts);
     tcase_add_loop_test(tc, a_result_without_a_node_waits_for_its_return, 0, 2);
     tcase_add_loop_test(tc, a_site_counts_with_half_of_the_rounds, 0, 3);
     tcase_add_loop_test(tc, a_node_that_fails_in_the_last_rounds_gets_the_model, 0, 6);

@@ -66,6 +66,14 @@ begin(size_t n, const char *const *keys)
     ck_ok(p2pi_sim_run_new(&run, &config, &links, problem_of, NULL));
 }
 
+/* With known constants, acold needs no restart cycles, and a check evaluates one gradient at each node. */
+static void
+begin_acold(size_t n, const char *topology)
+{
+    declares_constants = true;
+    begin(n, KEYS("method=acold", topology, "tolerance=1e-10", "rounds=5000"));
+}
+
 static void
 end(void)
 {
@@ -174,6 +182,29 @@ START_TEST(a_lost_answer_is_soon_requested_again)
 }
 END_TEST
 
+/*
+ * The check waits for node 3 when the root fails, and stays away for 5 or 40 s. The new root must keep the point, and
+ * node 3 must evaluate it on its return.
+ */
+START_TEST(a_new_root_continues_the_check)
+{
+    begin_acold(8, "topology=exponential");
+    run_for(3);
+    p2pi_sim_run_kill(run, 3);
+    const uint32_t point = run_to_check(5, 6);
+
+    run_for(10);
+    p2pi_sim_run_kill(run, 0);
+    run_for(_i ? 40 : 5);
+    ck_ok(p2pi_sim_run_revive(run, 0));
+    run_for(30);
+    ck_assert_uint_eq(checked_point(5, 6), point);
+    ck_ok(p2pi_sim_run_revive(run, 3));
+    expect_convergence();
+    ck_assert(has_evaluated(3, point));
+}
+END_TEST
+
 Suite *
 interrupted_checks_suite(void)
 {
@@ -184,6 +215,7 @@ interrupted_checks_suite(void)
     tcase_add_checked_fixture(tc, NULL, end);
     tcase_add_test(tc, a_site_that_has_missed_the_first_check_does_not_void_it);
     tcase_add_test(tc, a_lost_answer_is_soon_requested_again);
+    tcase_add_loop_test(tc, a_new_root_continues_the_check, 0, 2);
     suite_add_tcase(suite, tc);
     return suite;
 }

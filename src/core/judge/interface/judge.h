@@ -145,6 +145,11 @@ void *p2pi_judge_memory(p2pi_judge *self, size_t *bytes);
 bool p2pi_judge_resume(p2pi_judge *self);
 /** Forget the progress so far, because the members, the data or the root have changed. */
 void p2pi_judge_start_over(p2pi_judge *self, const p2pi_check_facts *facts);
+/**
+ * Call at a new root that has begun its terms at the point of its predecessor. Returns true if it can decide on their
+ * sums, and false if that needs state that only the predecessor had.
+ */
+bool p2pi_judge_inherit_point(p2pi_judge *self);
 /** Call when another site becomes the root. */
 void p2pi_judge_resign(p2pi_judge *self);
 

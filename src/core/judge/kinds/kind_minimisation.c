@@ -160,6 +160,20 @@ start_over(p2pi_judge *self)
     p2pi_descent_start_over(self);
 }
 
+/*
+ * The measure is valid at any point, whoever has chosen it. The points of an attempt or a test are useless without its
+ * state, and the probes must be those that this root would have requested.
+ */
+static bool
+inherit_point(p2pi_judge *self)
+{
+    const p2pi_point_request *request = &self->s->request;
+
+    self->s->backtracks = 0;
+    self->stationarity.has_failed = false;
+    return !request->is_auxiliary && !request->rests && request->measures == p2pi_check_wants_curvature(self);
+}
+
 const p2pi_check_kind p2pi_check_of_minimisation = {
     .note_round = note_round,
     .copy_iterate = copy_iterate,
@@ -170,5 +184,6 @@ const p2pi_check_kind p2pi_check_of_minimisation = {
     .delay = p2pi_check_delay_after,
     .is_hopeless = p2pi_check_makes_no_progress,
     .start_over = start_over,
+    .inherit_point = inherit_point,
     .can_hurry = true,
 };

@@ -36,6 +36,8 @@ typedef struct {
     bool (*is_hopeless)(const p2pi_judge *self);
     /** Optional: forget what earlier checks have established (p2pi_check_start_over). */
     void (*start_over)(p2pi_judge *self);
+    /** As p2pi_judge_inherit_point. NULL: only the root that has chosen a point can judge it. */
+    bool (*inherit_point)(p2pi_judge *self);
 
     bool needs_all_copies; /* the sums mean nothing unless each node has copied its iterate for this check */
     bool can_hurry;        /* the root may begin a check early if its iterate has settled (p2pi_check_try_hurry) */
