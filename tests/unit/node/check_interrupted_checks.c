@@ -205,6 +205,30 @@ START_TEST(a_new_root_continues_the_check)
 }
 END_TEST
 
+/*
+ * Nodes 2 and 14 of a ring of 16 fail, so the root reaches three nodes. It must not check their mean at the usual time,
+ * but must not wait for ever either.
+ */
+START_TEST(the_point_is_not_the_mean_of_a_few_nodes)
+{
+    begin_acold(16, "topology=ring");
+    run_to_check(0, 1);
+    const double usual = now();
+
+    end();
+    begin_acold(16, "topology=ring");
+    run_for(usual - 20);
+    p2pi_sim_run_kill(run, 2);
+    p2pi_sim_run_kill(run, 14);
+    run_for(20);
+    ck_assert_uint_eq(checked_point(0, 1), 0);
+    run_to_check(0, 1);
+    ck_ok(p2pi_sim_run_revive(run, 2));
+    ck_ok(p2pi_sim_run_revive(run, 14));
+    expect_convergence();
+}
+END_TEST
+
 Suite *
 interrupted_checks_suite(void)
 {
@@ -216,6 +240,7 @@ interrupted_checks_suite(void)
     tcase_add_test(tc, a_site_that_has_missed_the_first_check_does_not_void_it);
     tcase_add_test(tc, a_lost_answer_is_soon_requested_again);
     tcase_add_loop_test(tc, a_new_root_continues_the_check, 0, 2);
+    tcase_add_test(tc, the_point_is_not_the_mean_of_a_few_nodes);
     suite_add_tcase(suite, tc);
     return suite;
 }

@@ -169,6 +169,8 @@ bool p2pi_judge_try_hurry(p2pi_judge *self, const p2pi_check_facts *facts);
 void p2pi_judge_begin_check(p2pi_judge *self);
 /** Returns true if the sums mean nothing unless each site has copied its iterate, which overwrites its last result. */
 bool p2pi_judge_needs_all_copies(const p2pi_judge *self);
+/** Returns false if the next point is x_0 or a resumed solution, whatever the iterates are. */
+bool p2pi_judge_uses_mean(const p2pi_judge *self, const p2pi_check_facts *facts);
 /** Root only. Choose the point from the sum of the iterates. The action is P2PI_EVALUATE. */
 p2p_status p2pi_judge_iterates(p2pi_judge *self, const p2pi_check_facts *facts, p2pi_decision *out);
 /** Root only. Decide on the complete sums at the point. *out is set even after an error. */

@@ -41,14 +41,18 @@ p2pi_check_watch_iterate(p2pi_judge *self, const p2pi_round_outcome *round)
         p2pi_check_watch(&self->s->history, round->x, hops, 2 * (double)self->facts.diameter + 2);
 }
 
-/*
- * self->point replaces the mean if it holds a resumed solution (`repeats`), or x_0 before the first preconditioner.
- * The mean is rounded for delta coding as a sum of one term.
- */
+/* self->point replaces the mean if it holds a resumed solution (`repeats`), or x_0 before the first preconditioner. */
+bool
+p2pi_judge_uses_mean(const p2pi_judge *self, const p2pi_check_facts *facts)
+{
+    return !facts->repeats && (!self->s->has_start || p2pi_precond_exists(&self->precond));
+}
+
+/* The mean is rounded for delta coding as a sum of one term. */
 bool
 p2pi_check_take_mean(p2pi_judge *self)
 {
-    if (self->facts.repeats || (self->s->has_start && !p2pi_precond_exists(&self->precond))) {
+    if (!p2pi_judge_uses_mean(self, &self->facts)) {
         p2p_vec_copy(self->sum, p2p_view_of(self->point));
         return false;
     }

@@ -106,6 +106,7 @@ struct p2pi_checker {
     uint8_t *missing;          /* rank set of the sites excluded from the result */
     bool is_alone_in_sum;      /* the sum holds only local terms, which this process computed */
     uint64_t measured_with;    /* `timestamp` of the preconditioner used for the local terms */
+    unsigned refusals;         /* root: consecutive sums of too few iterates */
     p2p_status deferred_error; /* from an evaluation between hops, which the next hop returns */
     p2pi_check_request request;
     uint32_t asked_in;           /* round of the latest request to an application-driven loop */
