@@ -2,6 +2,7 @@
 #include "core/judge/kinds/check_kinds.h"
 #include "core/judge/kinds/descent_attempts.h"
 #include "core/judge/kinds/newton_attempts.h"
+#include "core/judge/kinds/proximal_finish.h"
 #include "core/judge/kinds/stationary_points.h"
 
 static const p2pi_check_kind *
@@ -28,8 +29,10 @@ p2pi_judge_new(const p2pi_judge_setting *setting)
     self->descent = p2pi_descent_attempt_new(self->arena);
     self->stationary = p2pi_stationary_points_new(self->arena);
     p2pi_convexity_test_init(self);
-    if (p2pi_check_is_final(self))
+    if (p2pi_check_is_final(self)) {
         self->final = p2pi_final_evaluations_new(self->arena, setting->validation);
+        self->finish = p2pi_proximal_finish_new(self);
+    }
     return p2pi_arena_status(self->arena) == P2P_OK ? self : NULL;
 }
 

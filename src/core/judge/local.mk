@@ -5,11 +5,13 @@ libinternal_la_SOURCES += \
 	%D%/judge_setup.c \
 	%D%/kinds/check_kinds.h \
 	%D%/kinds/descent_attempts.c %D%/kinds/descent_attempts.h \
+	%D%/kinds/exact_zeros.c %D%/kinds/exact_zeros.h \
 	%D%/kinds/kind_final.c \
 	%D%/kinds/kind_local.c \
 	%D%/kinds/kind_minimisation.c \
 	%D%/kinds/kind_vi.c \
 	%D%/kinds/newton_attempts.c %D%/kinds/newton_attempts.h \
+	%D%/kinds/proximal_finish.c %D%/kinds/proximal_finish.h \
 	%D%/kinds/stationary_points.c %D%/kinds/stationary_points.h \
 	%D%/numerics/check_result.h \
 	%D%/numerics/check_schedule.c %D%/numerics/check_schedule.h \

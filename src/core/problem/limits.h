@@ -84,6 +84,8 @@ double p2pi_limits_fix_entry(const p2p_problem *problem, size_t k, double x_k);
  */
 void p2pi_limits_fix_rounding(const p2p_problem *problem, p2p_vec x);
 
+/** Returns the prox of one entry outside a simplex: soft thresholding, followed by clipping. */
+double p2pi_limits_prox_entry(p2pi_limits limits, double step, double y_k);
 /** y = argmin r(z) + sum_k (z_k - y_k)^2 / (2 steps[k]). */
 void p2pi_limits_prox(const p2p_problem *problem, const double *steps, double *y);
 /**

@@ -49,6 +49,13 @@ void p2pi_scales_to_z(const p2pi_scales *self, p2p_vec x);
 /** Turn the gradient in x into the one in z. */
 void p2pi_scales_pull(const p2pi_scales *self, p2p_vec g);
 
+/** Returns the factor of entry k. It is 1 if self is NULL. */
+static inline double
+p2pi_scales_factor(const p2pi_scales *self, size_t k)
+{
+    return self != NULL && k >= self->first ? self->factors[k] : 1;
+}
+
 /** Returns the least factor. It is 1 if self is NULL. */
 double p2pi_scales_min(const p2pi_scales *self, size_t dim);
 /** Add the origin to x. */

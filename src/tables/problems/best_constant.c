@@ -15,7 +15,7 @@ static const double SHARE_MIN = 1e-6;
 static p2p_status
 make_scales(p2p_problem *self, size_t count, double **origin)
 {
-    const p2pi_scales *of_columns = self->centred != NULL ? self->centred : self->scales;
+    const p2pi_scales *of_columns = p2pi_problem_best_scales(self);
     p2pi_scales *scales = p2pi_arena_take(self->arena, sizeof *scales);
 
     *origin = p2pi_arena_array(self->arena, count, sizeof **origin);

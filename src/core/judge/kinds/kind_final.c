@@ -1,7 +1,7 @@
 /*
  * The final check, which follows the rounds of a run with noisy gradients
  * (core/node/protocol/shutdown/final_average.h). It delivers the mean model to every node, sums scores instead of
- * gradients (check_scores.h), and always ends the run.
+ * gradients (check_scores.h), and always ends the run. A model with a 1-norm is first made sparse (proximal_finish.h).
  *
  * A node may withhold its model or its scores (p2pi_final_share). The result then excludes its site.
  *
@@ -11,11 +11,13 @@
  * a time between hops.
  */
 #include "core/judge/kinds/check_kinds.h"
+#include "core/judge/kinds/proximal_finish.h"
 #include "core/judge/terms/evaluation_point.h"
 #include "core/problem/bound.h"
 #include "core/problem/evaluation.h"
 
 #include <math.h>
+#include <string.h>
 
 enum { AT_START, AT_MEAN, QUESTIONS = AT_MEAN + P2PI_SLOPE_DRAWS };
 
@@ -265,6 +267,13 @@ p2pi_final_scores(const p2pi_judge *self)
 void
 p2pi_final_add(p2pi_judge *self, const p2pi_scores *scores, const p2pi_terms_layout *layout, const uint8_t *details)
 {
+    if (layout->is_auxiliary) {
+        memcpy(self->work.data, details, p2pi_judge_vector_bytes(self));
+        p2p_vec_axpy(self->sum, 1, p2p_view_of(self->work));
+        self->s->evidence.weight += layout->evidence.weight;
+        self->s->evidence.value += layout->evidence.value;
+        return;
+    }
     p2pi_scores_add(&self->final->scores, scores);
     if (layout->has_slopes && self->slopes != NULL) /* they end the details */
         p2pi_slope_test_add(self->slopes,
@@ -296,10 +305,13 @@ copy_iterate(p2pi_judge *self, const p2pi_round_outcome *round)
 static p2p_status
 choose_point(p2pi_judge *self)
 {
-    if (self->facts.contributors > 0)
-        return p2pi_check_project_mean(self);
-    p2p_vec_copy(self->sum, p2p_view_of(self->point));
-    return P2P_OK;
+    if (self->facts.contributors == 0) {
+        p2p_vec_copy(self->sum, p2p_view_of(self->point));
+        return P2P_OK;
+    }
+    if (!self->facts.repeats)
+        p2pi_proximal_finish_begin(self);
+    return p2pi_check_project_mean(self);
 }
 
 /* Score the mean model on the local data, unless this site withholds its scores. */
@@ -310,10 +322,11 @@ evaluate(p2pi_judge *self, bool has_copy, bool *counts)
     self->final->scores = (p2pi_scores){ 0 };
     if (self->slopes != NULL)
         p2pi_slope_test_begin(self->slopes);
-    if (!self->final->share.has_data) {
-        *counts = false;
+    *counts = self->final->share.has_data;
+    if (self->s->request.is_auxiliary)
+        return p2pi_proximal_finish_evaluate(self, *counts);
+    if (!*counts)
         return P2P_OK;
-    }
     if (!p2pi_problem_is_built_in(self->problem)) {
         begin_questions(self);
         return P2P_OK;
@@ -334,6 +347,10 @@ conclude(p2pi_judge *self, p2pi_judgement *j)
 {
     const p2pi_slope_test *slopes = self->slopes;
 
+    if (self->s->request.is_auxiliary) {
+        p2pi_proximal_finish_conclude(self, j);
+        return P2P_OK;
+    }
     if (slopes != NULL) {
         const size_t sites = (size_t)self->facts.contributors;
 

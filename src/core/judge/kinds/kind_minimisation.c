@@ -6,6 +6,7 @@
  */
 #include "core/judge/kinds/check_kinds.h"
 #include "core/judge/kinds/descent_attempts.h"
+#include "core/judge/kinds/exact_zeros.h"
 #include "core/judge/kinds/newton_attempts.h"
 #include "core/judge/kinds/stationary_points.h"
 
@@ -142,7 +143,10 @@ conclude(p2pi_judge *self, p2pi_judgement *j)
         repeat_in_full(self, j);
         return P2P_OK;
     }
-    if (p2pi_stationarity_begin(self, &a, j))
+    P2P_TRY(p2pi_zeros_restore(self, &a, j));
+    if (j->has_next_point)
+        p2pi_stationarity_release(self);
+    if (j->has_next_point || p2pi_stationarity_begin(self, &a, j))
         return P2P_OK;
     p2pi_check_decide(self, &a, j);
     report_ray(self, &a, &j->result);

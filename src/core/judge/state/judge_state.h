@@ -101,6 +101,7 @@ struct p2pi_judge {
     struct p2pi_descent_attempt *descent;
     struct p2pi_stationary_points *stationary;
     struct p2pi_final_evaluations *final; /* NULL except in the final check */
+    struct p2pi_proximal_finish *finish;  /* NULL except in that of a built-in model with a 1-norm */
 
     /* The point and its terms. The root turns `sum` into the mean gradient, and then into the next point. */
     p2p_vec point, sum, work;
@@ -134,7 +135,8 @@ struct p2pi_judge {
         p2pi_stationarity_test *test; /* prepared with the estimate of a check; NULL: none is needed */
         bool has_failed;              /* the point is the better one that a test has found (stationary_points.h) */
     } stationarity;
-    bool is_after_leg; /* a leg of a descent attempt */
+    bool is_after_leg;    /* a leg of a descent attempt */
+    bool has_tried_zeros; /* some check has evaluated a sparser point (exact_zeros.h) */
 
     p2pi_precond precond; /* the newest one; dim is 0 if the checks never measure */
     bool has_new_precond; /* as in p2pi_decision */

@@ -3,6 +3,7 @@
  * parts, each of which is present only if the layout and the kind of check call for it:
  *
  *     budgets    of a coupled problem (core/problem/budget_sums.h)
+ *     gradient   at an auxiliary point of the final check (proximal_finish.h), whose sums have no vector
  *     slopes     of the final check (slope_test.h). They may be NaN or infinite
  *     blocks     the sums for the residual, one p2pi_block_sums for each block of x (core/problem/residual.h)
  *     curvature  with its sketch (core/preconditioner/curvature/curvature_sums.h), or else the residual's scales
@@ -52,7 +53,7 @@ p2pi_terms_round_iterates(p2pi_judge *self, const p2pi_check_facts *facts)
 
 /* The offset of each part, which is that of the next one if it is absent. */
 typedef struct {
-    size_t slopes, blocks, curvature, jacobian, changes, end;
+    size_t gradient, slopes, blocks, curvature, jacobian, changes, end;
 } detail_parts;
 
 static bool
@@ -84,8 +85,9 @@ parts_of(const p2pi_judge *self, const p2pi_terms_layout *layout)
 {
     const bool has_slopes = p2pi_check_is_final(self) && layout->has_slopes;
     const size_t blocks = has_blocks(self, layout) ? p2pi_residual_blocks(self->problem) : 0;
-    detail_parts at = { .slopes = self->local.prices.dim * sizeof *self->local.budgets };
+    detail_parts at = { .gradient = self->local.prices.dim * sizeof *self->local.budgets };
 
+    at.slopes = at.gradient + (self->finish != NULL && layout->is_auxiliary ? p2pi_judge_vector_bytes(self) : 0);
     at.blocks = at.slopes + (has_slopes ? p2pi_slope_test_bytes(self->dim) : 0);
     at.curvature = at.blocks + blocks * sizeof(p2pi_block_sums);
     at.jacobian = at.curvature + scales_in(self, layout) * sizeof(p2pi_entry_scale);
@@ -106,7 +108,7 @@ p2pi_terms_detail_bytes(const p2pi_judge *self, const p2pi_terms_layout *layout)
 static bool
 allows_auxiliary(const p2pi_judge *self, uint32_t budget, uint32_t jacobian_bytes)
 {
-    const bool is_probe = self->sums.probes != NULL && budget == 0 && jacobian_bytes == 0;
+    const bool is_probe = (self->sums.probes != NULL || self->finish != NULL) && budget == 0 && jacobian_bytes == 0;
     const bool fits = budget <= P2PI_BUDGET_MAX && jacobian_bytes <= p2pi_jacobian_bytes_max(self->dim);
 
     return fits && (is_probe || p2pi_terms_allow_jacobian(self));
@@ -155,8 +157,9 @@ p2pi_terms_write_details(const p2pi_judge *self, const p2pi_terms_layout *layout
 {
     const detail_parts at = parts_of(self, layout);
 
-    if (at.slopes > 0)
-        memcpy(out, self->local.budgets, at.slopes);
+    if (at.gradient > 0)
+        memcpy(out, self->local.budgets, at.gradient);
+    memcpy(out + at.gradient, self->sum.data, at.slopes - at.gradient);
     if (at.blocks > at.slopes)
         memcpy(out + at.slopes, p2pi_slope_test_sums(self->slopes), at.blocks - at.slopes);
     memcpy(out + at.blocks, self->sums.blocks, at.curvature - at.blocks);
@@ -239,7 +242,7 @@ p2pi_terms_add(p2pi_judge *self, const p2pi_terms_layout *layout, p2p_view sum, 
 
     p2p_vec_axpy(self->sum, 1, sum);
     p2pi_evidence_add(self->problem, &self->s->evidence, &layout->evidence, p2p_view_of(self->sum));
-    if (at.slopes > 0)
+    if (at.gradient > 0)
         p2pi_budget_sums_add(self->local.budgets, self->local.prices.dim, details);
     if (self->sums.jacobian != NULL)
         p2pi_jacobian_sums_add(&self->sums.jacobian->sums, details + at.jacobian, layout->jacobian_bytes);

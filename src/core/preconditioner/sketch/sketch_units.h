@@ -22,7 +22,7 @@ typedef struct {
 static inline double
 p2pi_plain_unit(const p2p_problem *problem, size_t k)
 {
-    const p2pi_scales *scales = problem->centred != NULL ? problem->centred : problem->scales;
+    const p2pi_scales *scales = p2pi_problem_best_scales(problem);
 
     return scales != NULL ? scales->factors[k] : 1;
 }

@@ -13,7 +13,7 @@
 
 /*
  * The final check gives up after CROSSINGS_MAX * (diameter + 1) hops. Its messages cross the graph five times if
- * nothing fails, and each failure restarts it. Chosen empirically.
+ * nothing fails, or 27 times with the steps of proximal_finish.h, and each failure restarts it. Chosen empirically.
  */
 enum { CROSSINGS_MAX = 100 };
 
