@@ -83,7 +83,7 @@ def test_a_given_penalty_replaces_the_search():
         return (5 + w * t) / (1 + w)
 
     solve_coupled([CoupledProblem(1, solve, share=[1])] * 3, method="admm:penalty=7", rounds=1, tolerance=0)
-    assert weights == pytest.approx([7] * 9)  # two calls measure the size of x, and one is the round
+    assert weights == pytest.approx([7] * 12)  # three calls measure the size of x, and one is the round
 
 
 @pytest.mark.parametrize("penalty", [1e-6, 1e3])
@@ -143,6 +143,39 @@ def test_gradient_steps_in_other_units(length, money):
 
     results = solve_coupled([consumer(wish) for wish in (3, 5, 10)])
     assert results[0].end == "tolerance" and np.allclose([r.x[0] / length for r in results], [1, 3, 8], rtol=1e-5)
+
+
+# ---- a base load, which no price moves
+
+
+def consumers(wishes, stiffness, share, error=lambda: 0, **more):
+    """Each has the cost c (x - wish)^2 / 2."""
+    solvers = [lambda w, t, c=c, x=x: (c * x + w * t) / (c + w) + error() for x, c in zip(wishes, stiffness)]
+    return [CoupledProblem(1, solver, share=[share], **more) for solver in solvers]
+
+
+@pytest.mark.parametrize("base", [0, 1e3, 1e6, 1e8])
+@pytest.mark.parametrize("equalities", [0, 1])
+def test_a_base_load_does_not_loosen_a_budget(base, equalities):
+    """The consumers must shed 6 units. Each sheds price / c, which determines the price."""
+    wishes, stiffness = base + np.array([3.0, 5, 10]), np.array([1e-4, 1, 1e4])
+    results = solve_coupled(consumers(wishes, stiffness, base + 4, equalities=equalities))
+    price = 6 / np.sum(1 / stiffness)
+    assert results[0].verdict.success and results[0].prices[0] == pytest.approx(price, rel=1e-3)
+    assert wishes - [r.x[0] for r in results] == pytest.approx(price / stiffness, abs=6e-3)
+
+
+def test_a_slack_budget_with_a_base_load_costs_nothing():
+    wishes = 1e6 + np.array([3.0, 5, 10])
+    results = solve_coupled(consumers(wishes, [1e-2, 1, 1e2], 1e6 + 7))
+    assert results[0].verdict.success and [r.x[0] for r in results] == pytest.approx(wishes, abs=1e-3)
+
+
+@pytest.mark.parametrize("stiffness", [(1, 2, 3), (0, 2, 3)])
+def test_a_budget_that_needs_no_price_tolerates_an_inaccurate_solver(stiffness):
+    random, wishes = np.random.default_rng(0), np.array([3.0, 5, 10])
+    results = solve_coupled(consumers(wishes, stiffness, 6, lambda: 1e-9 * random.normal(), equalities=1))
+    assert results[0].verdict.success and [r.x[0] for r in results] == pytest.approx(wishes, rel=1e-6)
 
 
 # ---- warm starts

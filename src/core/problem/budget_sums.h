@@ -7,7 +7,8 @@
  *     the price of an inequality is 0 unless it is used up        (complementary slackness)
  *
  * Each budget is compared with its own current use and price, so that neither another budget nor an earlier round can
- * loosen its test. Source: Boyd, Vandenberghe, Convex Optimization, 2004, 5.5.3.
+ * loosen its test. A use that is mostly a base load would loosen it too, so it counts only up to a multiple of the
+ * change that the prices have caused. Source: Boyd, Vandenberghe, Convex Optimization, 2004, 5.5.3.
  */
 #ifndef P2PI_BUDGET_SUMS_H
 #define P2PI_BUDGET_SUMS_H
@@ -19,16 +20,23 @@
 typedef struct {
     double excess;    /* sum of x - share, which is minus infinity if the budget is infinite */
     double use;       /* sum of |x| */
+    double change;    /* sum of the changes of x that the prices have caused, as magnitudes */
     double low, high; /* range of the estimated and the reported prices */
 } p2pi_budget_sums;
 
-/** Set the f->budgets terms of one node from its x, the prices for which that is optimal, and those that it reports. */
+/** The negligible magnitudes. */
+typedef struct {
+    double use, price;
+    double error; /* of a use, as a share of it. A smaller excess may be noise */
+} p2pi_budget_floors;
+
+/** Set the f->budgets terms of one node, except for `change`, from its x, the prices for which that is optimal, and those that it reports. */
 void p2pi_budget_sums_set(p2pi_budget_sums *self, const p2p_coupled_definition *f, const double *x,
                           const double *estimates, const double *prices);
 /** Add `count` received sums, which may be unaligned. A NaN among them fails the test. */
 void p2pi_budget_sums_add(p2pi_budget_sums *self, size_t count, const void *other);
-/** Returns the largest relative violation. A use or a price counts as at least the given negligible magnitude. */
-double p2pi_budget_sums_residual(const p2pi_budget_sums *self, const p2p_coupled_definition *f, double least_use,
-                                 double least_price);
+/** Returns the largest relative violation. */
+double p2pi_budget_sums_residual(const p2pi_budget_sums *self, const p2p_coupled_definition *f,
+                                 p2pi_budget_floors least);
 
 #endif

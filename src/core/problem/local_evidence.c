@@ -87,6 +87,37 @@ p2pi_local_evidence(p2p_problem *problem, const double *mean, const double *x, d
     return out;
 }
 
+/*
+ * Solve the local problem without the prices. It may then have no minimum, so a proximal term ties each use to x, with
+ * the weight at which the price would move it by its own size. The shared entries are tied as in `probe`. If the
+ * solver fails, the whole use counts.
+ */
+void
+p2pi_local_find_changes(p2p_problem *problem, const double *mean, const double *x, p2pi_budget_floors least,
+                        double *work, p2pi_budget_sums *budgets)
+{
+    const p2p_coupled_definition *f = p2p_local_table(problem);
+    double *w = work, *t = w + f->dim, *y = t + f->dim, cost = 0, unused;
+    const double length = size_of(x + f->budgets, x + f->budgets, f->shared_count);
+
+    if (f->budgets == 0 || least.use == 0)
+        return;
+    for (size_t k = 0; k < f->dim; k++) {
+        w[k] = k < f->budgets + f->shared_count ? cost / (length * length) : 0;
+        t[k] = y[k] = x[k];
+        if (k < f->budgets) {
+            const double price = fmax(fabs(mean[k]), least.price), size = fmax(fabs(x[k]), least.use);
+
+            w[k] = price / size;
+            cost = fmax(cost, price * size);
+        }
+    }
+    const bool is_solved = p2p_local_solve(problem, w, t, y, &unused) == P2P_OK;
+
+    for (size_t k = 0; k < f->budgets; k++)
+        budgets[k].change = is_solved ? fabs(y[k] - x[k]) : fabs(x[k]);
+}
+
 p2pi_bound
 p2pi_local_bound(const p2pi_evidence *evidence, double of_budgets)
 {

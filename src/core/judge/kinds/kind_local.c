@@ -27,8 +27,7 @@ copy_iterate(p2pi_judge *self, const p2pi_round_outcome *round)
     p2p_vec_copy(self->sum, round->x);
     p2p_vec_copy(self->local.x, round->own);
     self->local.residual = round->of_own.bound;
-    self->local.negligible_use = round->of_own.negligible_use;
-    self->local.negligible_price = round->of_own.negligible_price;
+    self->local.least = (p2pi_budget_floors){ round->of_own.negligible_use, round->of_own.negligible_price, 0 };
     if (round->of_own.prices.dim == self->local.prices.dim && self->local.prices.dim > 0)
         p2p_vec_copy(self->local.prices, round->of_own.prices);
     p2pi_budget_sums_set(self->local.budgets, p2p_local_table(self->problem), round->own.data, round->x.data,
@@ -46,6 +45,8 @@ evaluate(p2pi_judge *self, bool has_copy, bool *counts)
     if (has_copy) {
         self->s->evidence = p2pi_local_evidence(self->problem, self->point.data, self->local.x.data,
                                                 self->local.residual, self->local.work, self->sum);
+        p2pi_local_find_changes(self->problem, self->point.data, self->local.x.data, self->local.least,
+                                self->local.work, self->local.budgets);
         return P2P_OK;
     }
     *counts = false;

@@ -119,8 +119,8 @@ struct p2pi_judge {
         p2p_vec x;       /* per-node variables, copied with the iterate; empty unless the problem is coupled */
         double residual; /* largest residual since that copy */
         p2p_vec prices;  /* the reported ones, copied with x */
-        p2pi_budget_sums *budgets;               /* one for each price: the terms of the copy, and then their sums */
-        double negligible_use, negligible_price; /* as in p2p_conclusion */
+        p2pi_budget_sums *budgets; /* one for each price: the terms of the copy, and then their sums */
+        p2pi_budget_floors least;  /* from p2p_conclusion */
         double *work;
         bool has_warned; /* infeasibility among the reachable nodes has been logged */
     } local;

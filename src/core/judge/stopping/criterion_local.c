@@ -8,6 +8,9 @@
 #include <math.h>
 #include <p2popt/unstable/method_details.h>
 
+/* Relative to the use, as for a numerical solver with its default tolerances. Chosen empirically. */
+static const double SOLVER_ERROR = 1e-8;
+
 /*
  * Infeasible budgets end the run with an error. If nodes are absent, their shares may restore feasibility when they
  * return, so the check only warns, once.
@@ -27,26 +30,36 @@ check_budgets(p2pi_judge *self)
     return P2P_OK;
 }
 
-static double
-residual_of_budgets(const p2pi_judge *self)
+/* `error` is as in p2pi_budget_floors. */
+static p2pi_bound
+bound_with(const p2pi_judge *self, double error)
 {
-    if (self->local.negligible_use == 0)
-        return 0;
-    return p2pi_budget_sums_residual(self->local.budgets, p2p_local_table(self->problem), self->local.negligible_use,
-                                     self->local.negligible_price);
+    const p2pi_budget_floors least = { self->local.least.use, self->local.least.price, error };
+    const p2p_coupled_definition *f = p2p_local_table(self->problem);
+
+    return p2pi_local_bound(&self->s->evidence,
+                            least.use > 0 ? p2pi_budget_sums_residual(self->local.budgets, f, least) : 0);
 }
 
+/*
+ * A budget that is used up at the price 0 has neither a change nor a slack, so only rounding limits its test. If more
+ * rounds have proved useless, the solver is taken to be less accurate than that.
+ * Test: test_a_budget_that_needs_no_price_tolerates_an_inaccurate_solver.
+ */
 p2p_status
 p2pi_assess_local(p2pi_judge *self, p2pi_assessment *a)
 {
-    const p2pi_bound b = p2pi_local_bound(&self->s->evidence, residual_of_budgets(self));
+    p2pi_bound b = bound_with(self, p2pi_least_span(1));
+    const double goal = p2pi_check_tolerance_or(self, b.goal);
 
+    p2pi_check_note_progress(self, b.error, goal);
+    if (b.error > goal && p2pi_check_makes_no_progress(self))
+        b = bound_with(self, SOLVER_ERROR);
     a->measure_value = b.error;
-    a->goal = p2pi_check_tolerance_or(self, b.goal);
+    a->goal = goal;
     a->found = (p2pi_findings){ .measure_value = b.error,
                                 .goal = b.goal,
                                 .duality_gap = NAN,
                                 .measure = isnan(b.error) ? P2P_MEASURE_NONE : P2P_MEASURE_RESIDUAL };
-    p2pi_check_note_progress(self, a->measure_value, a->goal);
     return check_budgets(self);
 }

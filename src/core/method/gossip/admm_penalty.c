@@ -167,6 +167,8 @@ p2pi_admm_agreed_weight(const p2pi_admm_weight *maxima)
 
 /* A magnitude below this fraction of another may be a zero with the errors of the solver. Chosen empirically. */
 static const double zero_share = 1e-9;
+/* A share is mostly a base load if x moves by less than this fraction of it. As P2PI_NARROW_SPAN. */
+static const double narrow_share = 0.01;
 
 /*
  * Returns the smaller of two lengths, of which 0 means none. If they are extremely far apart, either the small one is
@@ -180,6 +182,25 @@ p2pi_admm_least_length(double a, double b)
     if (small == 0)
         return large;
     return small >= zero_share * large ? small : fmin(large, 1);
+}
+
+/*
+ * Shares that are mostly a base load would make every price look negligible, so that the penalty never adapts. The
+ * length is therefore limited by the distance that the cost pulls x from the shares, unless that is about 0.
+ * Test: test_a_base_load_does_not_loosen_a_budget.
+ */
+static double
+without_base_load(weight_search s, double w, double length)
+{
+    double distance = 0;
+
+    for (size_t k = 0; k < s.f->budgets; k++)
+        s.t[k] = isinf(s.f->budget_shares[k]) ? 0 : s.f->budget_shares[k];
+    if (isnan(move_to(&s, w)))
+        return length;
+    for (size_t k = 0; k < s.f->budgets; k++)
+        distance = fmax(distance, fabs(s.last[k] - s.t[k]));
+    return distance >= zero_share * length ? fmin(length, distance / narrow_share) : length;
 }
 
 /*
@@ -206,7 +227,10 @@ p2pi_admm_find_length(p2p_problem *problem, size_t first, size_t count, double w
     }
     if (count == 0 || largest == 0)
         return 0;
-    return isinf(share) ? length : fmin(share, p2pi_admm_least_length(length, share));
+    if (isinf(share))
+        return length;
+    length = fmin(share, p2pi_admm_least_length(length, share));
+    return without_base_load(begin_search(problem, first, count, work), w, length);
 }
 
 double
