@@ -2,7 +2,8 @@
 
     torchrun --nproc-per-node 2 gpt_torchrun.py TEXT
 
-For several machines, use the usual options of torchrun. The script needs no process group.
+For several machines, use the usual options of torchrun, and set P2POPT_SECRET to the same random text on each.
+The script needs no process group.
 """
 
 import argparse

@@ -3,10 +3,12 @@
 import contextlib
 import dataclasses
 import datetime
+import ipaddress
 import logging
 import os
 import socket
 import time
+import urllib.parse
 import weakref
 from typing import Any, Callable, Iterator, Sequence
 
@@ -15,6 +17,11 @@ from ._waiting import interruptible
 from .errors import InvalidArgument, Refused, Timeout, check
 
 Gather = Callable[[bytes], Sequence[bytes]]
+
+_NEEDS_SECRET = (
+    "and torchrun's store has no authentication: set P2POPT_SECRET to the same random text at all ranks, "
+    "as from openssl rand -hex 16"
+)
 
 _stores: list[Any] = []  # The store may run in this process, and must outlive the reads of the other ranks.
 
@@ -116,11 +123,41 @@ def launched(handle: Any, interface: str | None) -> tuple[int, Seat]:
             check(lib.p2p_swarm_bootstrap(handle, launch))
 
         return interruptible(lambda: _start(handle, call, interface=interface))
+    host = os.environ["MASTER_ADDR"]
+    stays_local = found.nodes > 1 and not os.environ.get("P2POPT_SECRET")
+    if stays_local and not _is_one_machine(host, found.nodes):
+        raise InvalidArgument(f"MASTER_ADDR={host} is not a loopback address, {_NEEDS_SECRET}")
+    if stays_local and interface is None:
+        interface = next((name for _, name in socket.if_nameindex() if name in ("lo", "lo0")), None)
     seconds = float(text(lib.p2p_swarm_get(handle, b"connect-timeout")))
     gather = StoreGather(_open_store(seconds), found.rank, found.nodes, seconds)
-    return gathered(
-        handle, gather, found.rank, found.nodes, interface=interface, coordinator=os.environ["MASTER_ADDR"]
-    )
+    place = gathered(handle, gather, found.rank, found.nodes, interface=interface, coordinator=host)
+    if stays_local:
+        _require_loopback(handle, found.nodes)
+    return place
+
+
+def _is_loopback(host: str) -> bool:
+    try:
+        return ipaddress.ip_address(host).is_loopback
+    except ValueError:
+        return host == "localhost"
+
+
+def _is_one_machine(host: str, nodes: int) -> bool:
+    """torchrun --standalone gives the name of the machine instead of a loopback address."""
+    if _is_loopback(host):
+        return True
+    name = socket.gethostname()
+    return os.environ.get("LOCAL_WORLD_SIZE") == str(nodes) and host in (name, socket.getfqdn(name))
+
+
+def _require_loopback(handle: Any, nodes: int) -> None:
+    """The store listens on all interfaces, whatever MASTER_ADDR is, so another machine could have added a record."""
+    for rank in range(nodes):
+        endpoint = text(lib.p2p_swarm_endpoint(handle, rank))
+        if not _is_loopback(urllib.parse.urlsplit(endpoint).hostname or ""):
+            raise InvalidArgument(f"rank {rank} listens at {endpoint}, beyond loopback, {_NEEDS_SECRET}")
 
 
 def _open_store(seconds: float) -> Any:

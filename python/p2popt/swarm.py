@@ -114,7 +114,8 @@ class Swarm:
             file, settings: as for `Swarm`, except that the file must not list nodes.
 
         Raises:
-            InvalidArgument: there is no launcher, or its environment variables are incomplete.
+            InvalidArgument: there is no launcher, or its environment variables are incomplete. Under torchrun, a job
+                on several machines needs P2POPT_SECRET.
             Refused: the ranks have different values of P2POPT_SECRET.
             Timeout: a rank did not start in time.
         """

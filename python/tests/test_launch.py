@@ -96,6 +96,38 @@ def test_with_a_secret_a_stranger_cannot_replace_a_card(monkeypatch):
             p2popt.Swarm.gathered(lambda card: [card, other], 0, 2)
 
 
+@pytest.fixture
+def torchrun(monkeypatch):
+    """Launch rank 0 of two, with a store in which rank 1 has left the given peer record."""
+
+    def launch(host, card, local_ranks=1, interface=None):
+        variables = dict(RANK=0, WORLD_SIZE=2, LOCAL_WORLD_SIZE=local_ranks, MASTER_ADDR=host, MASTER_PORT=1)
+        for name, value in variables.items():
+            monkeypatch.setenv(name, str(value))
+        monkeypatch.setattr("p2popt._launch._open_store", lambda seconds: None)
+        monkeypatch.setattr(StoreGather, "__call__", lambda self, own: [own, card])
+        return p2popt.Swarm.launched(interface=interface)
+
+    return launch
+
+
+def test_a_store_beyond_loopback_needs_a_secret(torchrun, monkeypatch):
+    card = card_of_rank_1()
+    for host in "127.0.0.1", "::1", "localhost":
+        assert len(torchrun(host, card)) == 2
+    assert len(torchrun(socket.getfqdn(socket.gethostname()), card, local_ranks=2)) == 2  # torchrun --standalone
+    for host in "192.0.2.1", "n1.invalid":
+        with pytest.raises(p2popt.InvalidArgument, match=f"MASTER_ADDR={host} .* set P2POPT_SECRET"):
+            torchrun(host, card)
+    monkeypatch.setenv("P2POPT_SECRET", "0123456789abcdef")
+    assert len(torchrun("192.0.2.1", card_of_rank_1(), interface="lo")) == 2
+
+
+def test_without_a_secret_no_other_machine_joins_through_a_store(torchrun):
+    with pytest.raises(p2popt.InvalidArgument, match="rank 1 listens at tcp://192.0.2.1:.* set P2POPT_SECRET"):
+        torchrun("127.0.0.1", card_of_rank_1().replace(b"127.0.0.1", b"192.0.2.1"))
+
+
 def test_without_a_launcher_there_is_no_swarm(monkeypatch):
     assert p2popt.launcher() is None
     with pytest.raises(p2popt.InvalidArgument, match="this process was not started by a launcher"):

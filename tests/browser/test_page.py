@@ -366,14 +366,15 @@ def test_text_of_a_peer_is_no_markup(node, page):
 
 def test_a_foreign_page_cannot_stop_or_see_the_run(node, page):
     process = node(0, "--web")
-    page.browser.get(process.url.replace("127.0.0.1", "evil.example"))
+    bare = process.url.partition("?")[0]
+    page.browser.get(bare.replace("127.0.0.1", "evil.example"))
     statuses = page.browser.execute_async_script(
         """
         const stop = fetch('/stop', { method: 'POST', headers: { 'X-Requested-With': 'p2popt' } });
         Promise.all([stop, fetch('/events')]).then(replies => arguments[0](replies.map(r => r.status)))"""
     )
     assert statuses == [403, 403]
-    page.browser.get(f"data:text/html,<form method=post action={process.url}stop><button>Win</button></form>")
+    page.browser.get(f"data:text/html,<form method=post action={bare}stop><button>Win</button></form>")
     page.element("button").click()
     page.expect("body", "X-Requested-With")
     page.open(process, "Starting")

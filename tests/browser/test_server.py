@@ -13,40 +13,37 @@ OWN = {"X-Requested-With": "p2popt"}
 
 def request(url, method, path, **headers):
     connection = http.client.HTTPConnection("127.0.0.1", urlsplit(url).port, timeout=TIMEOUT)
-    connection.request(method, path, headers=headers)
+    connection.request(method, f"{path}?{urlsplit(url).query}", headers=headers)
     return connection.getresponse()
 
 
 def test_only_the_page_itself_can_stop(node):
     process = node(0, "--web")
     url = process.url
-    assert re.fullmatch(r"http://127.0.0.1:\d+/", url)
+    assert url.startswith("http://127.0.0.1:")
     for headers in (
         {},
         {**OWN, "Origin": "http://evil.example"},
         {**OWN, "Origin": "null"},
         {**OWN, "Origin": "http://127.0.0.1:1"},
-        {**OWN, "Host": "127.0.0.1.evil.example"},
-        {**OWN, "Host": "localhost.evil.example:80"},
-        {**OWN, "Host": "0.0.0.0"},
-        {**OWN, "Host": ""},
     ):
         assert request(url, "POST", "/stop", **headers).status == 403, headers
     assert [request(url, method, "/stop", **OWN).status for method in ("GET", "OPTIONS")] == [405, 405]
     assert request(url, "GET", "/../data/README").status == 404
     assert "frame-ancestors 'none'" in request(url, "GET", "/").headers["Content-Security-Policy"]
     assert b"requests a stop" not in request(url, "GET", "/events", Host="localhost:8000").readline()
-    assert request(url, "POST", "/stop", Origin=url[:-1], **OWN).status == 202
+    assert request(url, "POST", "/stop", Origin=url.partition("/?")[0], **OWN).status == 202
     assert process.wait(TIMEOUT) == 1  # it was still waiting for its neighbour, so it has no result
 
 
-def test_other_addresses_need_the_token(node):
-    url = node(0, "--web 0.0.0.0:0").url
-    token = re.fullmatch(r".*(\?token=[0-9a-f]{32})", url)[1]
+@pytest.mark.parametrize("address", ["", "0.0.0.0:0"])
+def test_every_address_needs_the_token(node, address):
+    url = node(0, f"--web {address}").url
+    bare = re.fullmatch(r"(.*)\?token=[0-9a-f]{32}", url)[1]
     for method, path, status in ("GET", "/", 200), ("GET", "/events", 200), ("POST", "/stop", 202):
-        for wrong in "", "?token", "?token=", token[:-1], token[:-1] + "x", token + "0":
-            assert request(url, method, path + wrong, **OWN).status == 403
-        assert request(url, method, path + token, Host="ulm.example.org", **OWN).status == status
+        for wrong in bare, bare + "?token", bare + "?token=", url[:-1], url[:-1] + "x", url + "0":
+            assert request(wrong, method, path, **OWN).status == 403
+        assert request(url, method, path, Host="ulm.example.org", **OWN).status == status
 
 
 def test_one_address_cannot_take_all_connections(node):

@@ -10,7 +10,7 @@ is_serving() { grep -q 'Ctrl-C' log || has_ended $started; }
 serves_all_steps() {
     wait_for 900 is_serving && url=$(sed -n 's/.*web page at //p' log) && [ -n "$url" ] || { cat log; return 1; }
     python3 -c 'import sys, urllib.request as u; print(u.build_opener(u.ProxyHandler({})).open(sys.argv[1]).read())' \
-        "${url}events" >events && said events '"uncompressed"' '"default"' '"defended"' '"failure"' '"return"'
+        "${url%%\?*}events?${url#*\?}" >events && said events '"uncompressed"' '"default"' '"defended"' '"failure"' '"return"'
 }
 check "the page shows the runs, and marks the failure and the return" serves_all_steps
 kill $started

@@ -26,7 +26,6 @@ parse_host(http_address *a)
     if (inet_pton(AF_INET, a->host, &a->socket.v4.sin_addr) == 1) {
         a->socket.v4.sin_family = AF_INET;
         a->socket.v4.sin_port = htons((uint16_t)a->port);
-        a->loopback = ntohl(a->socket.v4.sin_addr.s_addr) >> 24 == 127;
         a->wildcard = a->socket.v4.sin_addr.s_addr == htonl(INADDR_ANY);
         return true;
     }
@@ -37,7 +36,6 @@ parse_host(http_address *a)
         return false;
     a->socket.v6.sin6_family = AF_INET6;
     a->socket.v6.sin6_port = htons((uint16_t)a->port);
-    a->loopback = IN6_IS_ADDR_LOOPBACK(&a->socket.v6.sin6_addr);
     a->wildcard = IN6_IS_ADDR_UNSPECIFIED(&a->socket.v6.sin6_addr);
     return true;
 }

@@ -12,7 +12,7 @@ typedef struct {
     const char *option, *text; /* for errors, such as "web" and "8080" */
     char host[64];             /* as in a URL: "127.0.0.1" or "[::1]" */
     unsigned port;             /* 0: any free port, until http_start sets it */
-    bool loopback, wildcard;
+    bool wildcard;
     union {
         struct sockaddr any;
         struct sockaddr_in v4;

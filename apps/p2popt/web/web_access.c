@@ -21,20 +21,17 @@ take_token(web_access *self, const char *given)
 }
 
 p2p_status
-web_access_open(web_access *self, const http_address *address)
+web_access_open(web_access *self)
 {
     const char *given = getenv("P2POPT_WEB_TOKEN");
     unsigned char bytes[RANDOM_BYTES];
 
-    self->token[0] = '\0';
     if (sodium_init() < 0)
         return p2p_fail(P2P_EIO, "libsodium cannot be started");
     if (given != NULL)
         return take_token(self, given);
-    if (!address->loopback) {
-        randombytes_buf(bytes, sizeof bytes);
-        sodium_bin2hex(self->token, sizeof self->token, bytes, sizeof bytes);
-    }
+    randombytes_buf(bytes, sizeof bytes);
+    sodium_bin2hex(self->token, sizeof self->token, bytes, sizeof bytes);
     return P2P_OK;
 }
 
@@ -44,15 +41,6 @@ header(struct MHD_Connection *request, const char *name)
     const char *value = MHD_lookup_connection_value(request, MHD_HEADER_KIND, name);
 
     return value != NULL ? value : "";
-}
-
-/* DNS rebinding points a foreign name at 127.0.0.1, and the browser sends that name. A tunnel may change the port. */
-static bool
-names_loopback(struct MHD_Connection *request)
-{
-    http_address host;
-
-    return http_address_parse(&host, "web", header(request, "Host")) == P2P_OK && host.loopback;
 }
 
 static bool
@@ -67,10 +55,7 @@ has_token(const web_access *self, struct MHD_Connection *request)
 const char *
 web_access_to_see(const web_access *self, struct MHD_Connection *request)
 {
-    if (self->token[0] != '\0')
-        return has_token(self, request) ? NULL
-                                        : "The token is missing or wrong. Open the address that p2popt printed.\n";
-    return names_loopback(request) ? NULL : "Without a token, the host must be localhost, 127.0.0.1 or [::1].\n";
+    return has_token(self, request) ? NULL : "The token is missing or wrong. Open the address that p2popt printed.\n";
 }
 
 /* A foreign page cannot set a header without a preflight request, which this server never grants. */

@@ -5,13 +5,11 @@
 #include "web/http_server.h"
 
 typedef struct {
-    char token[129]; /* "": none is needed */
+    char token[129];
 } web_access;
 
-/**
- * Take the token from P2POPT_WEB_TOKEN, or make one unless the address is a loopback address. P2P_EINVAL, P2P_EIO.
- */
-p2p_status web_access_open(web_access *self, const http_address *address);
+/** Take the token from P2POPT_WEB_TOKEN, or make a random one. P2P_EINVAL, P2P_EIO. */
+p2p_status web_access_open(web_access *self);
 
 /** These functions return NULL if the request is allowed, and else the reason. */
 const char *web_access_to_see(const web_access *self, struct MHD_Connection *request);

@@ -44,7 +44,7 @@ web_page_want(web_page *self, const command *caller, const char *address)
     memset(&server, 0, sizeof server);
     st = http_address_parse(&server.address, "web", address);
     if (st == P2P_OK)
-        st = web_access_open(&server.access, &server.address);
+        st = web_access_open(&server.access);
     if (st == P2P_OK)
         st = web_files_find(&server.files);
     if (st != P2P_OK)
@@ -112,13 +112,12 @@ answer(void *user, struct MHD_Connection *request, const char *url, const char *
 static void
 print_url(void)
 {
-    const char *token = server.access.token;
     char name[256] = "";
     const bool named = server.address.wildcard && gethostname(name, sizeof name - 1) == 0;
 
     progress_clear();
-    fprintf(stderr, "p2popt: web page at http://%s:%u/%s%s\n", named ? name : server.address.host,
-            server.address.port, *token != '\0' ? "?token=" : "", token);
+    fprintf(stderr, "p2popt: web page at http://%s:%u/?token=%s\n", named ? name : server.address.host,
+            server.address.port, server.access.token);
 }
 
 p2p_status
