@@ -5,7 +5,7 @@ from typing import Any, Callable, NamedTuple
 import numpy as np
 
 from ._library import ffi, lib, pointer, sized
-from ._objective import Objective
+from ._objective import Objective, probed
 from .errors import Diverged, check, kept
 from .node import Node, _bounds, _layer_table, end_name, log_line
 from .simulation import Simulation
@@ -48,9 +48,10 @@ def run_member(swarm: Swarm, objective: Objective, observer: Observer, x0: np.nd
                 observer.show(node.round, iterate)
                 if not observer.is_active:
                     node.stop()
-            g[:] = objective.gradient(x)
+            call = probed if node.is_probe else lambda function, y: function(y)
+            g[:] = call(objective.gradient, x)
             if objective.has_value and node._wants_loss:
-                node._give_loss(objective.value_for_check(x))
+                node._give_loss(call(objective.value_for_check, x))
     observer.show(node.round, x.copy())
     return Ending(x, node.verdict, node.end)
 

@@ -124,15 +124,18 @@ def test_the_result_names_the_methods_that_ran(settings, methods):
 
 
 def test_a_value_that_comes_with_its_gradient_is_not_computed_again():
-    """The few other calls compare the gradient with differences of values."""
-    weights = np.linspace(1, 10, 300)
+    weights, points = np.linspace(1, 10, 300), []
 
     def pair(x):
         return weights @ (x - 1) ** 2 / 2, weights * (x - 1)
 
-    result = p2popt.minimize([pair, pair], np.zeros(weights.size), jac=True)
+    def watched(x):
+        points.append(x.tobytes())
+        return pair(x)
+
+    result = p2popt.minimize([watched, pair], np.zeros(weights.size), jac=True)
     assert result.success and result.nit > 20
-    assert result.nfev < 1.3 * result.njev
+    assert len(points) - len(set(points)) < 0.2 * result.njev
 
 
 def test_floats_need_no_hand_over_for_a_small_entry(caplog):

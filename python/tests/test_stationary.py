@@ -157,7 +157,7 @@ def test_a_failed_attempt_is_followed_by_probes(second_order, caplog):
     """The Hessian is dense, so the sparse Newton attempt is refused and the stationarity test must probe instead.
 
     A further evaluation at the result shows that it has done so. The result of a descent attempt has four in any case:
-    as a step, in its check, and at the start of the next restart cycle.
+    as a step, in its check, and at the start of the next restart cycle. The walk test adds one.
     """
     dim, random, points = 300, np.random.default_rng(0), []
     basis = np.linalg.qr(random.normal(size=(dim, dim)))[0]
@@ -172,7 +172,7 @@ def test_a_failed_attempt_is_followed_by_probes(second_order, caplog):
     result = p2popt.minimize(None, np.zeros(dim), jac=gradients, second_order=second_order, rounds=1000)
     assert result.verdict.outcome == "stationary"
     assert ("giving up a Newton attempt" in caplog.text) == (second_order == "auto")
-    assert sum(np.array_equal(x, result.x) for x in points) == (5 if second_order == "auto" else 1)
+    assert sum(np.array_equal(x, result.x) for x in points) == (6 if second_order == "auto" else 2)
 
 
 @pytest.mark.parametrize("tolerance", [1e-3, 1e-4, 1e-5])

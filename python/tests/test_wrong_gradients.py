@@ -1,4 +1,4 @@
-"""The warning that a gradient disagrees with its objective; see p2popt-verdict(7)."""
+"""A gradient that disagrees with its objective; see p2popt-verdict(7)."""
 
 import warnings
 
@@ -69,19 +69,19 @@ def test_a_mistake_is_reported_in_other_kinds_of_run(settings):
     assert minimize(lambda i, x: doubled(i % NODES, x), nodes=4, **settings).verdict.diagnostics.wrong_gradient
 
 
-def test_the_default_reaches_the_same_point_although_the_objective_rejects_its_steps():
+@pytest.mark.parametrize("method", ["gossip-lbfgs", "acold", "nids"])
+def test_a_result_that_is_no_minimum_of_the_objective_fails_with_a_lower_point(method):
     pair = MISTAKES["only the last node is wrong"]
-    result = minimize(pair)
-    assert result.success and np.allclose(result.x, minimize(pair, method="acold").x)
+    result = minimize(pair, method=method, rounds=1000)
+    unchecked = p2popt.minimize(None, np.zeros(DIM), jac=[lambda x, i=i: pair(i, x)[1] for i in range(NODES)])
+    assert unchecked.success and not result.success and result.verdict.reason == "refuted"
+    assert result.fun < np.mean([ridge(i, unchecked.x)[0] for i in range(NODES)])
 
 
-def test_the_warning_is_logged_and_leaves_the_result_unchanged(caplog):
-    pair = MISTAKES["only the last node is wrong"]
-    result = minimize(pair, method="acold")
-    gradients = [lambda x, i=i: pair(i, x)[1] for i in range(NODES)]
-    unchecked = p2popt.minimize(None, np.zeros(DIM), jac=gradients, method="acold")
-    assert result.success and result.nit == unchecked.nit and np.array_equal(result.x, unchecked.x)
-    assert caplog.text.count(WARNING + ": a short step changes the objective by") == 1
+def test_a_mistake_that_leaves_the_minimum_in_place_is_only_a_warning(caplog):
+    result = minimize(changed(lambda i, x, g: 2 * g), nodes=2)
+    assert result.success and np.allclose(result.x, minimize(ridge, nodes=2).x)
+    assert caplog.text.count(WARNING + ": a short step changes the objective by") == 2
 
 
 def test_constraints_are_no_obstacle():
@@ -91,12 +91,12 @@ def test_constraints_are_no_obstacle():
 
 
 @pytest.mark.filterwarnings("ignore::RuntimeWarning")
-def test_each_member_of_a_swarm_reports_its_own_gradient():
+def test_each_member_of_a_swarm_reports_the_gradient():
     def member(swarm, rank):
         pair = MISTAKES["only the last node is wrong"]
         return p2popt.minimize(lambda x: pair(rank, x), np.zeros(DIM), jac=True, swarm=swarm).message
 
-    assert [message.startswith(WARNING) for message in p2popt.simulate(NODES).run(member)] == [False, False, True]
+    assert [message.startswith(WARNING) for message in p2popt.simulate(NODES).run(member)] == [True] * NODES
 
 
 def test_the_error_of_a_run_that_diverges_begins_with_the_warning():

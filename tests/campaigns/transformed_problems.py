@@ -9,7 +9,8 @@ Seeds from 1000000 draw large sparse problems, most of which are so ill-conditio
 From 500000 and from 1500000, half of the seeds draw borderline cases instead: a start at one site's optimum, a solution
 that decays to zero, or a size next to a limit of p2popt-features(7). Seeds from 2000000 draw unbounded problems in
 single precision that are large and slow enough for a descent attempt. Seeds from 3000000 draw the nonlinear fits
-of curve_fits.py, and seeds from 5000000 the programs of programs_in_units.py.
+of curve_fits.py, seeds from 4000000 the plateaus, saddles, wrong gradients and offsets of deceptive_problems.py, and
+seeds from 5000000 the programs of programs_in_units.py.
 
 Seeds from 9000000 draw user-defined SGD on columns with units from 1e-7 to 1e7.
 
@@ -29,6 +30,7 @@ import tempfile
 import warnings
 
 import curve_fits
+import deceptive_problems
 import numpy as np
 import programs_in_units
 from scipy import optimize, sparse, special
@@ -40,7 +42,7 @@ NODES, ROUNDS = 3, 1000
 F32_ACCURACY, F64_ACCURACY = 1e-2, 1e-4
 PADDED_DIM = 130  # just above the size up to which every problem gets a dense matrix
 FIRST_LARGE_SEED, FIRST_BORDERLINE_SEED, FIRST_RAY_SEED = 1_000_000, 500_000, 2_000_000
-FIRST_CURVE_SEED, FIRST_UNITS_SEED = 3_000_000, 5_000_000
+FIRST_CURVE_SEED, FIRST_DECEPTIVE_SEED, FIRST_UNITS_SEED = 3_000_000, 4_000_000, 5_000_000
 LARGE_DIMS = 1100, 3000
 FIRST_SGD_SEED = 9_000_000
 # The large seeds are cheap ones that cover every family, both precisions, and an infeasible and an unbounded problem.
@@ -76,6 +78,10 @@ SAMPLE += [FIRST_UNITS_SEED + k for k in range(40, 52)]
 REQUIRED = [5000806, 5000880, 5000953, 5020572]
 # Curve fits that end on a plateau or in another valley without the initial scales, or without the probes of a step.
 REQUIRED += [FIRST_CURVE_SEED + k for k in (7, 16, 17, 25, 74, 168, 173, 199, 202, 208, 220, 231, 239, 280, 651, 890)]
+# Plateaus whose edge only an axis reaches, from which the rounds leap to another one, and a valley with a poor matrix.
+REQUIRED += [FIRST_DECEPTIVE_SEED + k for k in (35, 44, 128)]
+# An entry overflows on a plateau, and one problem of each other family.
+SAMPLE += [FIRST_DECEPTIVE_SEED + k for k in (2, 3, 4, 6, 7)]
 SAMPLE += REQUIRED
 # The name, the loss and its slope, as functions of the scores and the labels.
 LOSSES = [
@@ -475,6 +481,8 @@ def family_of(seed):
         return minibatch_fit, ["scale", "shift", "sorted", "random start", "f32"]
     if seed >= FIRST_UNITS_SEED:
         return programs_in_units.FAMILIES[seed % len(programs_in_units.FAMILIES)]
+    if seed >= FIRST_DECEPTIVE_SEED:
+        return deceptive_problems.FAMILIES[seed % len(deceptive_problems.FAMILIES)]
     if seed >= FIRST_CURVE_SEED:
         return curve_fits.FAMILY
     if seed >= FIRST_RAY_SEED:

@@ -24,8 +24,10 @@ enum { P2P_SEATS_MAX = 256 };
 /** Whether the run has stopped making progress. */
 typedef enum {
     P2P_NOT_STALLED,
-    P2P_STALLED,            /* no progress in the last third of the run */
-    P2P_STALLED_BY_ROUNDING /* rounding errors or noise in the gradients prevent further progress */
+    P2P_STALLED,               /* no progress in the last third of the run */
+    P2P_STALLED_BY_ROUNDING,   /* rounding errors or noise in the gradients prevent further progress */
+    P2P_STALLED_ABOVE_WITNESS, /* the result is a point with a lower objective than the one that the method has found */
+    P2P_STALLED_BY_GRADIENT    /* likewise, and the gradient has led from there to a higher one */
 } p2p_stall;
 
 /** Members without a comment are those of p2p_verdict or p2p_diagnostics. */

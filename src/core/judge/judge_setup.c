@@ -4,6 +4,7 @@
 #include "core/judge/kinds/newton_attempts.h"
 #include "core/judge/kinds/proximal_finish.h"
 #include "core/judge/kinds/stationary_points.h"
+#include "core/judge/kinds/walk_search.h"
 
 static const p2pi_check_kind *
 kind_of(const p2pi_judge *self)
@@ -28,6 +29,7 @@ p2pi_judge_new(const p2pi_judge_setting *setting)
     self->newton = p2pi_newton_attempts_new(self->arena);
     self->descent = p2pi_descent_attempt_new(self->arena);
     self->stationary = p2pi_stationary_points_new(self->arena);
+    self->walks = p2pi_walk_search_new(self->arena);
     p2pi_convexity_test_init(self);
     if (p2pi_check_is_final(self)) {
         self->final = p2pi_final_evaluations_new(self->arena, setting->validation);
@@ -42,6 +44,8 @@ p2pi_judge_clear(p2pi_judge *self)
     p2pi_attempt_release(self);
     p2pi_stationarity_release(self);
     p2pi_descent_release(self);
+    p2pi_walk_start_over(self);
+    p2pi_check_release_walker(self);
 }
 
 p2p_status

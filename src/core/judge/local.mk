@@ -13,6 +13,8 @@ libinternal_la_SOURCES += \
 	%D%/kinds/newton_attempts.c %D%/kinds/newton_attempts.h \
 	%D%/kinds/proximal_finish.c %D%/kinds/proximal_finish.h \
 	%D%/kinds/stationary_points.c %D%/kinds/stationary_points.h \
+	%D%/kinds/valley_walk.c %D%/kinds/valley_walk.h \
+	%D%/kinds/walk_search.c %D%/kinds/walk_search.h \
 	%D%/numerics/check_result.h \
 	%D%/numerics/check_schedule.c %D%/numerics/check_schedule.h \
 	%D%/numerics/check_scores.c %D%/numerics/check_scores.h \
@@ -20,6 +22,8 @@ libinternal_la_SOURCES += \
 	%D%/numerics/drift.c %D%/numerics/drift.h \
 	%D%/numerics/slope_test.c %D%/numerics/slope_test.h \
 	%D%/numerics/stopping_rules.c %D%/numerics/stopping_rules.h \
+	%D%/numerics/walk_test.c %D%/numerics/walk_test.h \
+	%D%/numerics/walker.c %D%/numerics/walker.h \
 	%D%/preconditioning/check_precond.h \
 	%D%/preconditioning/fallback_point.c \
 	%D%/preconditioning/precond_sketch.c \
@@ -40,4 +44,5 @@ libinternal_la_SOURCES += \
 	%D%/terms/check_rounding.c \
 	%D%/terms/evaluation_point.c %D%/terms/evaluation_point.h \
 	%D%/terms/local_gradients.c \
-	%D%/terms/merged_sums.c
+	%D%/terms/merged_sums.c \
+	%D%/terms/walk_terms.c

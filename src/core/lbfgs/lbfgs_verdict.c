@@ -325,6 +325,21 @@ judge_point(p2pi_lbfgs_verdict *self, const p2pi_trip_numbers *sums, double node
     }
 }
 
+/* Only the checks can confirm a witness, and restart from it. */
+static bool
+passes_screen(const p2pi_lbfgs_verdict *self, const p2pi_walk_sums *walks, size_t nodes)
+{
+    const double size = p2pi_inverse_step_norm(&self->model->inverse, self->model->x) *
+                        sqrt(fmax(self->model->head->steepest, 0) * (double)nodes);
+    const double margin = p2pi_walk_margin(walks, self->problem, self->tolerance, size);
+    const p2pi_walk_order order = { .stage = P2PI_WALK_SCREEN };
+
+    for (uint32_t k = 0; k < walks->count; k++)
+        if (p2pi_walk_course_of(walks, order, k, margin).course == P2PI_WALK_FALLS)
+            return false;
+    return !(walks->totals.start < -margin);
+}
+
 void
 p2pi_lbfgs_verdict_before(p2pi_lbfgs_verdict *self, p2pi_trip_plan plan, const p2pi_trip_terms *sums, size_t nodes)
 {
@@ -337,7 +352,8 @@ p2pi_lbfgs_verdict_before(p2pi_lbfgs_verdict *self, p2pi_trip_plan plan, const p
     p->wants_test = false;
     if (!plan.is_test)
         return;
-    if (sums->numbers->status == P2PI_HAS_TERMS && p2pi_final_test_conclude(self->test, sums, nodes))
+    if (sums->numbers->status == P2PI_HAS_TERMS && passes_screen(self, sums->walks, nodes) &&
+        p2pi_final_test_conclude(self->test, sums, nodes))
         p->tested = self->model->head->trips + 1;
     else
         p->is_exhausted = true;

@@ -160,6 +160,59 @@ sketch_hessian(p2pi_local_terms *self)
     return true;
 }
 
+/* ---- the screen of the walk test */
+
+static double
+scale_of(const void *user, size_t k)
+{
+    const p2pi_local_terms *self = user;
+
+    return p2pi_doubles_of(self->model->inverse.t)[k];
+}
+
+/* v = L v, where L L' is the inverse Hessian of the model. */
+static void
+shape(const void *user, double *v)
+{
+    const p2pi_final_test *test = ((const p2pi_local_terms *)user)->test;
+
+    for (size_t k = test->dim; k-- > 0;) {
+        v[k] *= test->factor[k * test->dim + k];
+        for (size_t j = 0; j < k; j++)
+            v[k] += test->factor[j * test->dim + k] * v[j];
+    }
+}
+
+static void
+continue_walk(p2pi_local_terms *self)
+{
+    p2pi_walker_call(&self->walker);
+    self->need = p2pi_walker_next(&self->walker) ? P2PI_NEEDS_WALK_POINT : P2PI_NEEDS_NOTHING;
+}
+
+static void
+begin_walk(p2pi_local_terms *self)
+{
+    const p2p_view x = p2p_view_of(self->other);
+    double psi;
+
+    p2pi_assign(self->other, self->model->x);
+    self->walker = (p2pi_walker){ .ground = { .problem = self->problem,
+                                              .x = x,
+                                              .start = p2p_view_of(self->model->start),
+                                              .scale = scale_of,
+                                              .shape = self->test->dim > 0 ? shape : NULL,
+                                              .user = self },
+                                  .order.stage = P2PI_WALK_SCREEN,
+                                  .sums = self->sums->walks,
+                                  .direction = self->move.data,
+                                  .point = self->point };
+    if (p2p_problem_regulariser(self->problem, x, &psi) != P2P_OK)
+        psi = NAN;
+    p2pi_walker_begin(&self->walker, self->values->at_x + self->problem->weight * psi);
+    continue_walk(self);
+}
+
 /* ---- measurements */
 
 /* Set self->move to the probe minus x, and subtract the gradient at x from that at the probe in self->change. */
@@ -228,6 +281,8 @@ measure(p2pi_local_terms *self, bool is_first)
     if (has_probe)
         p2pi_assign(self->point, self->move);
     self->need = has_probe ? P2PI_NEEDS_MEASUREMENT : P2PI_NEEDS_NOTHING;
+    if (!has_probe && self->plan.is_test)
+        begin_walk(self);
 }
 
 /* ---- the trial point */
@@ -343,7 +398,10 @@ p2pi_local_terms_take(p2pi_local_terms *self, p2p_view g, double value)
         take_trial(self, value);
     else if (self->need == P2PI_NEEDS_STEP_PROBE)
         take_step_probe(self);
-    else {
+    else if (self->need == P2PI_NEEDS_WALK_POINT) {
+        p2pi_walker_take(&self->walker, value, g);
+        continue_walk(self);
+    } else {
         find_move(self, self->model->x, self->at_x);
         measure(self, false);
     }

@@ -1,18 +1,25 @@
 /*
  * Computes one node's terms of a trip (trip_terms.h), one gradient at a time: the gradient at the trial point, the
- * probe of step_probe.h if it is due, and the probes of the planned measurement. Everything here is quantised before
+ * probe of step_probe.h if it is due, the probes of the planned measurement, and the walks of the final test. Everything here is quantised before
  * any model sees it, so it may use any arithmetic.
  */
 #ifndef P2PI_LOCAL_TERMS_H
 #define P2PI_LOCAL_TERMS_H
 
+#include "core/judge/numerics/walker.h"
 #include "core/lbfgs/diagonal_sketch.h"
 #include "core/lbfgs/final_test.h"
 #include "core/lbfgs/step_probe.h"
 #include "core/preconditioner/sketch/nystrom.h"
 
 /** The gradient that is needed next. */
-typedef enum { P2PI_NEEDS_NOTHING, P2PI_NEEDS_TRIAL, P2PI_NEEDS_STEP_PROBE, P2PI_NEEDS_MEASUREMENT } p2pi_local_need;
+typedef enum {
+    P2PI_NEEDS_NOTHING,
+    P2PI_NEEDS_TRIAL,
+    P2PI_NEEDS_STEP_PROBE,
+    P2PI_NEEDS_MEASUREMENT,
+    P2PI_NEEDS_WALK_POINT
+} p2pi_local_need;
 
 typedef struct {
     double at_x, at_b;
@@ -39,6 +46,7 @@ typedef struct {
     p2pi_nystrom nystrom;
     p2p_vec hessian; /* its first row; no data: sketches always need probes */
     p2pi_diagonal_sketch diagonal;
+    p2pi_walker walker;
 } p2pi_local_terms;
 
 /** Returns the number of columns that measuring a sketch of this rank needs. */

@@ -34,7 +34,8 @@ p2pi_trip_code_bound(const p2pi_trip_code *self)
 {
     const size_t vector = p2p_grid_bound(self->work.dim);
 
-    return SCALAR_BYTES_MAX + vector + MAX(self->sums->sketch.rank * vector, p2p_grid_bound(self->packed.dim));
+    return SCALAR_BYTES_MAX + p2pi_walk_sums_bytes(self->work.dim, P2PI_WALK_SCREEN) + vector +
+           MAX(self->sums->sketch.rank * vector, p2p_grid_bound(self->packed.dim));
 }
 
 uint32_t
@@ -257,7 +258,8 @@ p2pi_trip_code_write(p2pi_trip_code *self, p2pi_trip_plan plan, p2p_vec referenc
         out = p2pi_field_put_real(out, n->convexity, P2PI_FINE);
     out = p2pi_field_put_double(out, n->rise);
     out = p2pi_field_put_double(out, is_in_range(n->value) ? n->value : NAN);
-    return (size_t)(put_measurement(self, out, plan, receiver) - first);
+    out = put_measurement(self, out, plan, receiver);
+    return (size_t)(out - first) + (plan.is_test ? p2pi_walk_sums_write(self->sums->walks, out) : 0);
 }
 
 static void
@@ -279,6 +281,10 @@ take_terms(p2pi_trip_code *self, p2pi_field_reader *in, p2pi_trip_plan plan, p2p
     n->plain_bytes = fmax(n->plain_bytes, (double)(len - in->left));
     n->measured_bytes = fmax(n->measured_bytes, (double)in->left);
     take_measurement(self, in, plan);
+    if (!plan.is_test || in->has_failed)
+        return;
+    in->has_failed = !p2pi_walk_sums_add(self->sums->walks, in->at, in->left);
+    in->left = 0;
 }
 
 p2p_status

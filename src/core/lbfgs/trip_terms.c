@@ -22,6 +22,7 @@ p2pi_trip_terms_init(p2pi_trip_terms *self, size_t rank, size_t columns, size_t 
     self->curvatures = p2pi_lbfgs_vectors(memory, "sums.curvatures", 1);
     self->matrix = vec(matrix, matrix > 0 ? p2pi_lbfgs_bytes(memory, "sums.matrix", matrix * sizeof(double)) : NULL);
     self->sketch = p2pi_lbfgs_sketch(memory, "sums.sketch", rank, columns);
+    self->walks = p2pi_lbfgs_bytes(memory, "sums.walks", p2pi_walk_sums_bytes(memory->dim, P2PI_WALK_SCREEN));
 }
 
 void
@@ -35,4 +36,6 @@ p2pi_trip_terms_clear(p2pi_trip_terms *self, p2pi_trip_plan plan)
         p2p_vec_zero(self->curvatures);
     if (plan.kind == P2PI_TRIP_MATRIX)
         p2p_vec_zero(self->matrix);
+    if (plan.is_test)
+        p2pi_walk_sums_clear(self->walks, P2PI_WALK_SCREEN, self->gradient.dim, 0);
 }

@@ -2,6 +2,7 @@
 #ifndef P2PI_TRIP_TERMS_H
 #define P2PI_TRIP_TERMS_H
 
+#include "core/judge/numerics/walk_test.h"
 #include "core/lbfgs/lbfgs_memory.h"
 #include "core/preconditioner/sketch/hessian_sketch.h"
 #include "core/problem/bound.h"
@@ -50,6 +51,7 @@ typedef struct {
     p2p_vec curvatures; /* of the diagonal sketches */
     p2p_vec matrix;     /* the packed lower triangle of the final test */
     p2pi_hessian_sketch sketch;
+    p2pi_walk_sums *walks; /* the screen of the final test */
 } p2pi_trip_terms;
 
 /** A sketch has at most `rank` columns in a message and `columns` in a sum. `matrix` is the size of the triangle. */

@@ -25,6 +25,8 @@ reason_not_converged(const p2p_verdict_record *self)
         return P2P_REASON_NOT_CERTIFIED;
     if (self->is_pooled || self->end == P2P_END_TOLERANCE) /* only a command overrules the nodes */
         return P2P_REASON_REFUTED;
+    if (self->stall >= P2P_STALLED_ABOVE_WITNESS)
+        return P2P_REASON_REFUTED;
     if (self->stall != P2P_NOT_STALLED)
         return self->stall == P2P_STALLED_BY_ROUNDING ? P2P_REASON_PRECISION : P2P_REASON_STALLED;
     if (self->end != P2P_END_ROUNDS)

@@ -7,6 +7,8 @@
 #include "pooled.h"
 
 enum { LAST_ROUND = 100000 - 1 };
+/* The iterates still have a finite sum, but the length of the gradient overflows. */
+static const double HUGE_ENTRY = 4e307;
 
 START_TEST(a_check_ends_the_run_if_its_bound_meets_the_tolerance)
 {
@@ -38,12 +40,21 @@ END_TEST
 START_TEST(a_check_without_a_result_is_repeated_before_the_limit)
 {
     pool_start((pool_setup){ .flags = P2PI_CHECKS_GIVE_UP });
-    ck_assert_double_gt(pool_check(P2PI_HOPELESS_ROUNDS, all(INFINITY)).delay, 0);
-    const p2pi_decision last = pool_check(LAST_ROUND, all(INFINITY));
+    ck_assert_double_gt(pool_check(P2PI_HOPELESS_ROUNDS, all(HUGE_ENTRY)).delay, 0);
+    const p2pi_decision last = pool_check(LAST_ROUND, all(HUGE_ENTRY));
 
     ck_assert_int_eq(last.action, P2PI_WAIT);
     ck_assert_uint_eq(last.result.findings.measure, P2P_MEASURE_NONE);
     ck_assert_double_eq(last.delay, 0);
+}
+END_TEST
+
+START_TEST(the_previous_point_replaces_iterates_that_have_overflowed)
+{
+    pool_start((pool_setup){ 0 });
+    pool_check(100, all(90));
+    ck_assert_int_eq(pool_check(200, all(INFINITY)).action, P2PI_WAIT);
+    ck_assert_double_eq(p2p_vec_get(p2pi_judge_report(pool.judge[0], false).point, 0), 90);
 }
 END_TEST
 
@@ -187,6 +198,7 @@ decisions_suite(void)
     tcase_add_test(tc, a_check_ends_the_run_if_its_bound_meets_the_tolerance);
     tcase_add_test(tc, the_last_check_before_the_limit_ends_the_run);
     tcase_add_test(tc, a_check_without_a_result_is_repeated_before_the_limit);
+    tcase_add_test(tc, the_previous_point_replaces_iterates_that_have_overflowed);
     tcase_add_test(tc, the_wait_for_an_absent_node_shortens_the_next_delay);
     tcase_add_test(tc, three_checks_of_the_same_point_are_a_stall);
     tcase_add_test(tc, a_service_that_follows_a_change_has_not_stalled);

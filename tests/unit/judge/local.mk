@@ -8,6 +8,7 @@ check_judge_SOURCES = \
 	%D%/check_judge.c \
 	%D%/check_restart_cycles.c \
 	%D%/check_terms.c \
+	%D%/check_walk_sums.c \
 	%D%/pooled.c \
 	%D%/pooled.h
 check_judge_CPPFLAGS = $(unit_cppflags)

@@ -24,7 +24,7 @@ typedef struct {
 typedef struct {
     bool is_auxiliary, measures; /* as in p2pi_point_request */
     bool has_hessian, has_slopes;
-    uint32_t sketch_bytes, jacobian_bytes;
+    uint32_t sketch_bytes, jacobian_bytes, walk_bytes;
     p2pi_evidence evidence;
 } p2pi_terms_layout;
 

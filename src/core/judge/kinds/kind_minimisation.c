@@ -2,13 +2,14 @@
  * Convergence checks for minimisation. A local gradient says nothing about the optimality of the sum, so the check
  * adds up all gradients at the mean iterate. If f increased during a restart cycle, the root backtracks instead of
  * assessing the point. A variational inequality without restart cycles uses the same check, with its operator in
- * place of the gradient. The points of an attempt may precede that of the check (newton_attempts.h, descent_attempts.h), and those of a stationarity test may follow it (stationary_points.h).
+ * place of the gradient. The points of an attempt may precede that of the check (newton_attempts.h, descent_attempts.h), and those of two tests may follow it (stationary_points.h, walk_search.h).
  */
 #include "core/judge/kinds/check_kinds.h"
 #include "core/judge/kinds/descent_attempts.h"
 #include "core/judge/kinds/exact_zeros.h"
 #include "core/judge/kinds/newton_attempts.h"
 #include "core/judge/kinds/stationary_points.h"
+#include "core/judge/kinds/walk_search.h"
 
 static void
 note_round(p2pi_judge *self, const p2pi_round_outcome *round)
@@ -32,7 +33,8 @@ static p2p_status
 choose_point(p2pi_judge *self)
 {
     p2pi_stationarity_release(self);
-    self->stationarity.has_failed = false;
+    p2pi_walk_abandon(self);
+    self->stationarity.has_failed = self->is_witness = false;
     self->s->request.measures = p2pi_check_wants_curvature(self);
     if (p2pi_check_take_mean(self)) {
         p2pi_descent_replace_mean(self);
@@ -54,13 +56,14 @@ evaluate(p2pi_judge *self, bool has_copy, bool *counts)
     if (!self->facts.is_root) {   /* it may have been the root */
         p2pi_stationarity_release(self);
         p2pi_descent_release(self);
+        p2pi_walk_abandon(self);
     }
     p2pi_check_sums_begin(&self->sums, self->s->request.measures ? &self->precond : NULL);
     self->sums.ignores_mu = self->s->is_mu_refuted != 0;
     P2P_TRY(p2pi_check_begin_sketch(self));
     p2pi_attempt_begin_terms(self);
     p2pi_best_note_point(self);
-    return P2P_OK;
+    return p2pi_check_begin_walk(self);
 }
 
 /*
@@ -90,6 +93,20 @@ repeat_in_full(p2pi_judge *self, p2pi_judgement *j)
     j->has_next_point = true;
 }
 
+static p2p_status
+conclude_auxiliary(p2pi_judge *self, p2pi_judgement *j)
+{
+    if (self->stationarity.test != NULL)
+        return p2pi_stationarity_conclude(self, j);
+    if (p2pi_walk_owns_point(self))
+        p2pi_walk_conclude(self, j);
+    else if (self->s->request.is_trip)
+        p2pi_descent_conclude(self, j);
+    else
+        p2pi_attempt_conclude(self, j);
+    return P2P_OK;
+}
+
 /*
  * Root only. Derive the result of the check, or its next point, from the complete sums. A point with a non-finite
  * gradient or a higher f yields no result. The root then evaluates a point closer to the start of the cycle if it can
@@ -100,16 +117,11 @@ conclude(p2pi_judge *self, p2pi_judgement *j)
 {
     p2pi_assessment a = P2PI_NO_ASSESSMENT;
 
-    if (self->s->request.is_auxiliary) {
-        if (self->stationarity.test != NULL)
-            p2pi_stationarity_conclude(self, j);
-        else if (self->s->request.is_trip)
-            p2pi_descent_conclude(self, j);
-        else
-            p2pi_attempt_conclude(self, j);
-        return P2P_OK;
-    }
-    const bool is_rejected = !p2pi_check_sums_are_finite(&self->sums) || p2pi_check_rises(self);
+    if (self->s->request.is_auxiliary)
+        return conclude_auxiliary(self, j);
+    self->noise = p2pi_evidence_noise(self->problem, &self->s->evidence);
+    const bool is_rejected =
+        !p2pi_check_sums_are_finite(&self->sums) || p2pi_check_rises(self) || p2pi_walk_rejects_point(self);
 
     if (is_rejected && self->s->request.is_interim) {
         repeat_in_full(self, j);
@@ -148,7 +160,9 @@ conclude(p2pi_judge *self, p2pi_judgement *j)
         p2pi_stationarity_release(self);
     if (j->has_next_point || p2pi_stationarity_begin(self, &a, j))
         return P2P_OK;
-    p2pi_check_decide(self, &a, j);
+    P2P_TRY(p2pi_walk_decide(self, &a, j));
+    if (j->has_next_point)
+        return P2P_OK;
     report_ray(self, &a, &j->result);
     p2pi_best_review_result(self, &j->result);
     p2pi_descent_plan(self, &a, j);
@@ -162,6 +176,7 @@ start_over(p2pi_judge *self)
 {
     p2pi_attempt_forget_outcome(self);
     p2pi_descent_start_over(self);
+    p2pi_walk_start_over(self);
 }
 
 /*
@@ -174,7 +189,7 @@ inherit_point(p2pi_judge *self)
     const p2pi_point_request *request = &self->s->request;
 
     self->s->backtracks = 0;
-    self->stationarity.has_failed = false;
+    self->stationarity.has_failed = self->is_witness = false;
     return !request->is_auxiliary && !request->rests && request->measures == p2pi_check_wants_curvature(self);
 }
 

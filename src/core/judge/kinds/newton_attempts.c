@@ -380,7 +380,7 @@ p2pi_attempt_begin_terms(p2pi_judge *self)
         return;
     }
     self->sums.is_newton = true;
-    s->has_stepped |= self->s->request.budget == 0;
+    s->has_stepped |= self->s->request.budget == 0 && self->s->request.walk.stage == P2PI_NO_WALK;
     if (self->s->request.budget == 0 || !p2pi_precond_exists(&self->precond))
         return;
     if (*jacobian == NULL)

@@ -5,6 +5,8 @@
  */
 #include "core/judge/kinds/stationary_points.h"
 
+#include "core/judge/kinds/walk_search.h"
+
 #include <math.h>
 #include <stdlib.h>
 
@@ -118,30 +120,30 @@ move_to_better_point(p2pi_judge *self, p2pi_step_state state, p2pi_judgement *j)
  * rejoined with other data since the point was assessed, or in continuous mode its data may have changed. The verdict
  * is then dropped, and a new check begins. Test: test_new_data_during_the_probes_give_no_verdict.
  */
-static void
+static p2p_status
 deliver_verdict(p2pi_judge *self, p2pi_judgement *j)
 {
-    if (p2pi_stationarity_test_confirms(self->stationarity.test, p2p_view_of(self->sum))) {
-        self->s->descent.probed_slope = 0;
-        p2pi_check_decide(self, &self->stationary->waiting, j);
-    }
+    const bool is_confirmed = p2pi_stationarity_test_confirms(self->stationarity.test, p2p_view_of(self->sum));
+
     p2pi_stationarity_release(self);
+    if (!is_confirmed)
+        return P2P_OK;
+    self->s->descent.probed_slope = 0;
+    return p2pi_walk_decide(self, &self->stationary->waiting, j);
 }
 
 /*
  * At the root, pass the mean gradient to the test and choose the next point. Sums that lack a node of the tree are
  * ignored.
  */
-void
+p2p_status
 p2pi_stationarity_conclude(p2pi_judge *self, p2pi_judgement *j)
 {
     if (self->facts.contributors != self->facts.tree_size)
-        return;
+        return P2P_OK;
     p2p_vec_scale(self->sum, p2pi_check_sums_are_finite(&self->sums) ? 1 / self->s->evidence.weight : NAN);
-    if (self->stationary->has_passed) {
-        deliver_verdict(self, j);
-        return;
-    }
+    if (self->stationary->has_passed)
+        return deliver_verdict(self, j);
     const bool is_last = !may_probe(self);
     const p2pi_step_state state =
         p2pi_stationarity_test_take(self->stationarity.test, p2p_view_of(self->sum), is_last);
@@ -152,4 +154,5 @@ p2pi_stationarity_conclude(p2pi_judge *self, p2pi_judgement *j)
         return_to_tested_point(self, j);
     else
         move_to_better_point(self, state, j);
+    return P2P_OK;
 }

@@ -31,7 +31,7 @@ p2pi_stationary_points *p2pi_stationary_points_new(p2pi_arena *arena);
 /** Root only. Returns true if `a` must wait for a test, whose first probe is then the next point. */
 bool p2pi_stationarity_begin(p2pi_judge *self, const p2pi_assessment *a, p2pi_judgement *j);
 /** Root only. Take the sums at a point of the test. */
-void p2pi_stationarity_conclude(p2pi_judge *self, p2pi_judgement *j);
+p2p_status p2pi_stationarity_conclude(p2pi_judge *self, p2pi_judgement *j);
 /** Abandon the test, if there is one. */
 void p2pi_stationarity_release(p2pi_judge *self);
 

@@ -18,12 +18,13 @@ typedef enum {
     P2PI_NEEDS_SCALES,   /* at the probe for its entries */
     P2PI_NEEDS_VI,       /* at a probe of a variational inequality */
     P2PI_NEEDS_JACOBIAN, /* at a probe for its Jacobian */
+    P2PI_NEEDS_WALK,     /* at a point of the walk test, where the loss is wanted too */
     P2PI_NEEDS_REPEAT,   /* at the point again, and then at the probe of a noise trial if that needs one */
     P2PI_NEEDS_CURVATURE /* at a probe for the curvature */
 } p2pi_check_need;
 
 /** The number of values of p2p_stall. */
-enum { P2PI_STALLS = P2P_STALLED_BY_ROUNDING + 1 };
+enum { P2PI_STALLS = P2P_STALLED_BY_GRADIENT + 1 };
 
 /** The result of a check, as the root sends it. */
 typedef struct {

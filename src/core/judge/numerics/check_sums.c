@@ -9,6 +9,7 @@
 #include "core/judge/numerics/check_sums.h"
 
 #include "core/judge/numerics/stopping_rules.h"
+#include "core/judge/numerics/walker.h"
 #include "core/preconditioner/jacobian/jacobian_probes.h"
 
 #include <math.h>
@@ -65,6 +66,7 @@ p2pi_check_sums_begin(p2pi_check_sums *self, const p2pi_precond *precond)
         self->scales[k] = P2PI_NO_SCALE;
     self->vi = NULL;
     self->jacobian = NULL;
+    self->walker = NULL;
     self->is_newton = false;
     self->trial.probes_left = 0;
     self->given_value = NAN;
@@ -85,6 +87,8 @@ p2pi_check_sums_point(p2pi_check_sums *self, p2p_view *out)
         *out = p2p_view_of(self->work);
         return p2pi_noise_trial_point(&self->trial, self->problem, self->work);
     }
+    if (self->need == P2PI_NEEDS_WALK)
+        *out = p2p_view_of(self->walker->point);
     if (self->need == P2PI_NEEDS_VI)
         return p2pi_row_norm_probes_point(self->vi, p2p_view_of(self->point), self->work);
     if (self->need == P2PI_NEEDS_CURVATURE)
@@ -106,6 +110,15 @@ needs_probe(const p2pi_check_sums *self, const p2pi_evidence *own)
     if ((self->problem->flags & P2P_PROBLEM_CONSENSUS) || p2pi_evidence_has_gap(self->problem, own))
         return false;
     return is_vi(self) || own->convexity == 0 || isfinite(own->radius);
+}
+
+/* Returns the next need, after all points of the walk test that the problem's own objective can answer. */
+static p2pi_check_need
+continue_walk(p2pi_check_sums *self)
+{
+    self->given_value = NAN;
+    p2pi_walker_call(self->walker);
+    return p2pi_walker_next(self->walker) ? P2PI_NEEDS_WALK : P2PI_NEEDS_NOTHING;
 }
 
 /*
@@ -134,7 +147,10 @@ add_own_gradient(p2pi_check_sums *self, p2p_view g, p2p_view iterate, p2pi_check
     p2pi_evidence_add(self->problem, self->evidence, &own, p2p_view_of(self->sum));
     p2p_vec_axpy(self->sum, 1, p2p_view_of(self->own));
     self->needs_scales = !self->measures && p2pi_check_sums_scales(self, &own) > 0;
-    if (self->is_newton)
+    if (self->walker != NULL) {
+        p2pi_walker_begin(self->walker, own.value);
+        *next = continue_walk(self);
+    } else if (self->is_newton)
         *next = self->jacobian != NULL ? P2PI_NEEDS_JACOBIAN : P2PI_NEEDS_NOTHING;
     else if (needs_probe(self, &own))
         *next = self->vi != NULL ? P2PI_NEEDS_VI : P2PI_NEEDS_PROBE;
@@ -197,7 +213,10 @@ p2pi_check_sums_take(p2pi_check_sums *self, p2p_view g, p2p_view iterate)
     }
     if (self->need == P2PI_NEEDS_POINT)
         P2P_TRY(add_own_gradient(self, g, iterate, &next));
-    else if (self->need == P2PI_NEEDS_VI)
+    else if (self->need == P2PI_NEEDS_WALK) {
+        p2pi_walker_take(self->walker, self->given_value, g);
+        next = continue_walk(self);
+    } else if (self->need == P2PI_NEEDS_VI)
         next = p2pi_row_norm_probes_take(self->vi, p2p_view_of(self->own), g) ? P2PI_NEEDS_VI : P2PI_NEEDS_NOTHING;
     else if (self->need == P2PI_NEEDS_JACOBIAN)
         next = p2pi_jacobian_probes_take(self->jacobian, p2p_view_of(self->own), g) ? self->need : P2PI_NEEDS_NOTHING;

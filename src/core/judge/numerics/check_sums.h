@@ -31,6 +31,7 @@ typedef struct {
     p2pi_row_norm_probes *vi;              /* of this point, or NULL. The owner sets it after p2pi_check_sums_begin */
     double given_value;                    /* loss at the point, from an application-driven loop; NaN: none */
     struct p2pi_jacobian_probes *jacobian; /* to be measured at this point, or NULL. Set like `vi` */
+    struct p2pi_walker *walker;            /* likewise */
     p2pi_noise_trial trial;                /* begins with the first repeat. The owner provides `at_probe` */
     p2pi_check_need need;
     bool ignores_mu;   /* the declared strong convexity is no evidence. Set like `vi` */

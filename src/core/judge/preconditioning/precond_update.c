@@ -58,11 +58,11 @@ enum { EXTRA_HOPS_PER_STEP = 3 };
 /* The least curvature of its pairs is divided by this, because a step mixes a flat direction with others. */
 enum { CURVATURE_MARGIN = 10 };
 
-/* Returns true if the root has computed the point by an attempt or a stationarity test. */
+/* Returns true if the root has computed the point by an attempt or a test. */
 static bool
 is_ahead_of_iterates(const p2pi_judge *self)
 {
-    return self->newton_point.is_set || self->stationarity.has_failed || self->is_after_leg;
+    return self->newton_point.is_set || self->stationarity.has_failed || self->is_after_leg || self->is_witness;
 }
 
 static bool
@@ -494,7 +494,7 @@ follow_ray(p2pi_judge *self, const p2pi_measurement *m, const p2pi_precond *next
 
     if (p2pi_problem_is_built_in(self->problem) || self->start.dim == 0)
         return;
-    if (!self->s->request.is_trial && !self->stationarity.has_failed && !self->is_after_leg)
+    if (!self->s->request.is_trial && !self->stationarity.has_failed && !self->is_after_leg && !self->is_witness)
         p2pi_descent_ray_follow(ray, m, next, p2p_view_of(self->start));
     if (e->kind != P2PI_IS_STATIONARY && e->kind != P2PI_IS_IMPRECISE)
         return;
@@ -737,7 +737,7 @@ ends_cycle(const p2pi_judge *self)
 bool
 p2pi_check_rises(p2pi_judge *self)
 {
-    if (self->is_after_leg) /* each step has descended, but the straight line need not */
+    if (self->is_after_leg || self->is_witness) /* f has fallen, though not necessarily along a straight line */
         return false;
     if (!ends_cycle(self) || self->s->backtracks == P2PI_BACKTRACKS_MAX || !p2pi_check_has_curvature(self))
         return false;

@@ -10,6 +10,7 @@
 #include "core/judge/numerics/check_sums.h"
 #include "core/judge/numerics/slope_test.h"
 #include "core/judge/numerics/stopping_rules.h"
+#include "core/judge/numerics/walker.h"
 #include "core/judge/state/check_kind.h"
 #include "core/preconditioner/curvature/precond_builder.h"
 #include "core/preconditioner/optimality/descent_ray.h"
@@ -100,6 +101,7 @@ struct p2pi_judge {
     struct p2pi_newton_attempts *newton;
     struct p2pi_descent_attempt *descent;
     struct p2pi_stationary_points *stationary;
+    struct p2pi_walk_search *walks;
     struct p2pi_final_evaluations *final; /* NULL except in the final check */
     struct p2pi_proximal_finish *finish;  /* NULL except in that of a built-in model with a 1-norm */
 
@@ -113,6 +115,7 @@ struct p2pi_judge {
     p2pi_sketch_sums *sketches; /* allocated when the first sketch is requested */
     p2pi_flat_directions *flat; /* allocated by the first check that looks for flat directions */
     bool is_sketching;          /* `sketches` belongs to the current point */
+    p2pi_walker *walker;        /* NULL except at a point of the walk test */
     p2pi_vi_restarts *vi;       /* NULL except for a variational inequality with restart cycles */
     p2pi_slope_test *slopes;    /* NULL except in a final check with a slope test */
     struct {
@@ -136,6 +139,7 @@ struct p2pi_judge {
         bool has_failed;              /* the point is the better one that a test has found (stationary_points.h) */
     } stationarity;
     bool is_after_leg;    /* a leg of a descent attempt */
+    bool is_witness;      /* the walk test */
     bool has_tried_zeros; /* some check has evaluated a sparser point (exact_zeros.h) */
 
     p2pi_precond precond; /* the newest one; dim is 0 if the checks never measure */
@@ -144,6 +148,7 @@ struct p2pi_judge {
     /* The root's schedule. Unlike s->history, these members start afresh when a run resumes. */
     double met_for;       /* graph_changed_at if the latest check met the tolerance but lacked nodes; otherwise NaN */
     double history_start; /* hop from which `history` counts; moves when the members or the data change */
+    double noise;         /* of the mean gradient, as the latest ordinary point has measured it */
     double range;         /* of f, as in p2pi_descends */
     bool meets_tolerance; /* in continuous mode: the latest check met the tolerance */
 };

@@ -191,18 +191,6 @@ write_result(const p2pi_judge *self, const p2pi_assessment *a, p2pi_judgement *j
     }
 }
 
-/* Only a built-in model knows its columns, and centres them itself. Test: test_flat_directions_cause_a_warning. */
-static void
-warn_if_flat(const p2pi_judge *self, const p2pi_assessment *a)
-{
-    const bool may_drift = self->s->attempts.has_drifted && a->estimate.kind == P2PI_IS_STATIONARY;
-
-    if ((a->estimate.is_flat || may_drift) && !p2pi_problem_is_built_in(self->problem))
-        p2pi_check_log(self, P2P_LOG_WARNING,
-                       "the objective is flat in some directions, along which the result may be far from a minimum: "
-                       "centre any data with a large offset, such as Unix times, and remove redundant variables");
-}
-
 /*
  * Root only. Write the check's result and the delay before the next check to `j`. No result is written if too few
  * nodes contributed, if a trial point failed, or if the error estimate is still pending.
@@ -223,8 +211,6 @@ p2pi_check_decide(p2pi_judge *self, const p2pi_assessment *a, p2pi_judgement *j)
     self->met_for = is_met && !is_complete ? self->facts.graph_changed_at : NAN;
     if (self->meets_tolerance && !is_met)
         p2pi_check_start_over(self);
-    if (is_met && is_complete && !self->meets_tolerance)
-        warn_if_flat(self, a);
     self->meets_tolerance = is_met && is_complete && self->values->is_continuous;
     if (discards_wait(self))
         self->history_start += hops_waited(self);

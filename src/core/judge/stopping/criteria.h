@@ -2,8 +2,8 @@
  * Stopping criteria, with which the root turns complete sums into an optimality measure and its goal. Each
  * criterion_NAME.c defines p2pi_assess_NAME, which fills in an assessment and records the run's progress
  * (p2pi_check_note_progress). The kind of check selects the criterion (check_kind.h), and check_decision.c sees only
- * the assessment. A new stopping rule belongs in such a file. It may read the point and the sums, and may change only
- * the assessment and the history.
+ * the assessment. A new stopping rule belongs in such a file. It reads the point and the sums, and changes neither. Besides
+ * the history, it may only ask later checks to measure more.
  */
 #ifndef P2PI_CRITERIA_H
 #define P2PI_CRITERIA_H

@@ -89,6 +89,19 @@ round_entries(p2pi_judge *self, uint64_t terms, size_t count)
 }
 
 /*
+ * On a plateau, an entry can grow until it overflows, while the gradient stays finite. The parent would take such a sum
+ * for a forgery, so the previous point replaces it. Test: seed 4000002 of transformed_problems.py.
+ */
+static void
+replace_if_overflowed(p2pi_judge *self, uint64_t terms)
+{
+    if (self->sums.probes == NULL || p2p_vec_first_nonfinite(p2p_view_of(self->sum)) == self->dim)
+        return;
+    p2p_vec_copy(self->sum, p2p_view_of(self->point));
+    p2p_vec_scale(self->sum, (double)terms);
+}
+
+/*
  * The result of the final check must be the same at all nodes, but that of a neural network need not be the exact mean
  * of models that differ far more. Test: rounding_the_final_average_keeps_its_loss.
  */
@@ -114,6 +127,7 @@ p2pi_check_round_sum(p2pi_judge *self, uint64_t terms)
 {
     const p2pi_scales *centred = p2pi_problem_centres(self->problem);
 
+    replace_if_overflowed(self, terms);
     round_final_sum(self, terms);
     if (self->s->request.precision == 0)
         return;

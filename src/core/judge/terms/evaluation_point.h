@@ -27,6 +27,16 @@ bool p2pi_check_may_tend_to_zero(const p2pi_judge *self, const p2pi_findings *fo
 /** Turn the mean in self->sum into a feasible point, speculatively zeroing entries that appear to converge to 0. */
 p2p_status p2pi_check_try_zeros(p2pi_judge *self);
 
+/* ---- walk_terms.c */
+
+/** Returns true for a user-defined minimisation. The objective of a built-in one is convex, and fits its gradient. */
+bool p2pi_check_allows_walks(const p2pi_judge *self);
+/** Call at every point of a minimisation, after p2pi_check_sums_begin. P2P_ENOMEM. */
+p2p_status p2pi_check_begin_walk(p2pi_judge *self);
+/** v = (R'R)^-1 v, for a preconditioner with a matrix. */
+void p2pi_check_apply_inverse_matrix(const p2pi_judge *self, double *v);
+void p2pi_check_release_walker(p2pi_judge *self);
+
 /* ---- local_gradients.c */
 
 /** Default implementation of `compute` in p2pi_check_kind. */

@@ -104,7 +104,9 @@ p2pi_terms_next(p2pi_judge *self, p2p_view *point)
 double *
 p2pi_terms_place_of_value(p2pi_judge *self)
 {
-    return self->sums.need == P2PI_NEEDS_POINT ? &self->sums.given_value : NULL;
+    const p2pi_check_need need = self->sums.need;
+
+    return need == P2PI_NEEDS_POINT || need == P2PI_NEEDS_WALK ? &self->sums.given_value : NULL;
 }
 
 p2p_status

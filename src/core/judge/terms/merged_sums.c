@@ -8,6 +8,7 @@
  *     blocks     the sums for the residual, one p2pi_block_sums for each block of x (core/problem/residual.h)
  *     curvature  with its sketch (core/preconditioner/curvature/curvature_sums.h), or else the residual's scales
  *     jacobian   at an auxiliary point (core/preconditioner/jacobian/jacobian_sums.h)
+ *     walks      likewise (core/judge/numerics/walk_test.h)
  *     changes    the probe sums of a variational inequality (core/preconditioner/vi/row_norm_probes.h)
  */
 #include "core/judge/terms/evaluation_point.h"
@@ -53,7 +54,7 @@ p2pi_terms_round_iterates(p2pi_judge *self, const p2pi_check_facts *facts)
 
 /* The offset of each part, which is that of the next one if it is absent. */
 typedef struct {
-    size_t gradient, slopes, blocks, curvature, jacobian, changes, end;
+    size_t gradient, slopes, blocks, curvature, jacobian, walks, changes, end;
 } detail_parts;
 
 static bool
@@ -93,7 +94,8 @@ parts_of(const p2pi_judge *self, const p2pi_terms_layout *layout)
     at.jacobian = at.curvature + scales_in(self, layout) * sizeof(p2pi_entry_scale);
     if (has_curvature(self, layout))
         at.jacobian += p2pi_curvature_bytes(self->dim, layout->has_hessian) + layout->sketch_bytes;
-    at.changes = at.jacobian + layout->jacobian_bytes;
+    at.walks = at.jacobian + layout->jacobian_bytes;
+    at.changes = at.walks + layout->walk_bytes;
     at.end = at.changes + (has_changes(self, layout) ? p2pi_row_norm_sums_bytes(self->dim) : 0);
     return at;
 }
@@ -104,14 +106,24 @@ p2pi_terms_detail_bytes(const p2pi_judge *self, const p2pi_terms_layout *layout)
     return parts_of(self, layout).end;
 }
 
-/* A probe of the stationarity test asks only for a gradient, so it needs no consent to second-order information. */
+/* A point of a test asks only for a gradient, so it needs no consent to second-order information. */
 static bool
 allows_auxiliary(const p2pi_judge *self, uint32_t budget, uint32_t jacobian_bytes)
 {
-    const bool is_probe = (self->sums.probes != NULL || self->finish != NULL) && budget == 0 && jacobian_bytes == 0;
+    const bool has_tests = self->sums.probes != NULL || self->finish != NULL || p2pi_check_allows_walks(self);
+    const bool is_probe = has_tests && budget == 0 && jacobian_bytes == 0;
     const bool fits = budget <= P2PI_BUDGET_MAX && jacobian_bytes <= p2pi_jacobian_bytes_max(self->dim);
 
     return fits && (is_probe || p2pi_terms_allow_jacobian(self));
+}
+
+static bool
+allows_walk(const p2pi_judge *self, const p2pi_point_request *request, const p2pi_terms_layout *layout)
+{
+    const bool is_plain = request->is_auxiliary && !request->is_trip && request->budget == 0;
+
+    return is_plain && p2pi_check_allows_walks(self) && p2pi_walk_order_is_valid(request->walk, self->dim) &&
+           layout->walk_bytes <= p2pi_walk_sums_bytes(self->dim, P2PI_WALK_FAN);
 }
 
 bool
@@ -125,6 +137,8 @@ p2pi_terms_allow(const p2pi_judge *self, const p2pi_point_request *request, cons
     if ((request->rests || request->is_trip) && !p2pi_terms_allow_trips(self))
         return false;
     if (request->is_trip && !(request->is_auxiliary && request->budget == 0 && has_grid))
+        return false;
+    if ((request->walk.stage != P2PI_NO_WALK || layout->walk_bytes > 0) && !allows_walk(self, request, layout))
         return false;
     if (request->order.rank > rank_max ||
         layout->sketch_bytes > (rank_max > 0 ? p2pi_sketch_bytes_max(self->dim) : 0))
@@ -147,6 +161,8 @@ p2pi_terms_describe(const p2pi_judge *self)
         layout.has_hessian = p2pi_curvature_has_hessian(p2pi_curvature_probes_sums(self->sums.probes));
     if (self->sums.jacobian != NULL)
         layout.jacobian_bytes = (uint32_t)p2pi_jacobian_sums_write(&self->sums.jacobian->sums, NULL);
+    if (self->sums.walker != NULL)
+        layout.walk_bytes = (uint32_t)p2pi_walk_sums_write(self->walker->sums, NULL);
     if (self->is_sketching)
         layout.sketch_bytes = (uint32_t)p2pi_sketch_sums_encode(self->sketches);
     return layout;
@@ -172,6 +188,8 @@ p2pi_terms_write_details(const p2pi_judge *self, const p2pi_terms_layout *layout
     }
     if (layout->jacobian_bytes > 0)
         p2pi_jacobian_sums_write(&self->sums.jacobian->sums, out + at.jacobian);
+    if (layout->walk_bytes > 0)
+        p2pi_walk_sums_write(self->walker->sums, out + at.walks);
     if (has_changes(self, layout))
         memcpy(out + at.changes, self->vi->probes.sums, at.end - at.changes);
 }
@@ -246,6 +264,8 @@ p2pi_terms_add(p2pi_judge *self, const p2pi_terms_layout *layout, p2p_view sum, 
         p2pi_budget_sums_add(self->local.budgets, self->local.prices.dim, details);
     if (self->sums.jacobian != NULL)
         p2pi_jacobian_sums_add(&self->sums.jacobian->sums, details + at.jacobian, layout->jacobian_bytes);
+    if (self->sums.walker != NULL)
+        return p2pi_walk_sums_add(self->walker->sums, details + at.walks, layout->walk_bytes);
     if (has_changes(self, layout))
         return p2pi_row_norm_sums_add(self->vi->probes.sums, details + at.changes, self->dim);
     if (!has_blocks(self, layout))

@@ -59,7 +59,7 @@ next_point(void *instance, p2p_method_context *m)
 
     self->is_waiting = need != P2PI_NEEDS_NOTHING && !is_filler;
     self->loss = NAN;
-    m->loss = need == P2PI_NEEDS_TRIAL ? &self->loss : NULL;
+    m->loss = need == P2PI_NEEDS_TRIAL || need == P2PI_NEEDS_WALK_POINT ? &self->loss : NULL;
     m->probes = m->pass > 0;
     return is_filler ? p2p_view_of(m->x) : p2pi_local_terms_point(&self->replica.local);
 }

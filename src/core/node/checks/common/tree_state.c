@@ -29,7 +29,7 @@ p2pi_checker_payload_max(const p2pi_node_state *node)
     const bool fits_matrix = node->dim <= P2PI_CHEAP_MATRIX_DIM_MAX || (may_buy && !p2pi_is_robust(node));
 
     return P2PI_CHECK_MESSAGE_MAX + p2pi_precond_bytes(node->dim, fits_matrix) + p2pi_sketch_bytes_max(node->dim) +
-           2 * p2pi_rank_set_bytes(node);
+           p2pi_walk_sums_bytes(node->dim, P2PI_WALK_FAN) + 2 * p2pi_rank_set_bytes(node);
 }
 
 /*

@@ -1,0 +1,143 @@
+"""The walk test: a success must be a minimum of the objective, and not merely a point with a small gradient."""
+
+import math
+
+import numpy as np
+import pytest
+
+import p2popt
+
+pytestmark = pytest.mark.filterwarnings("ignore::RuntimeWarning", "ignore::p2popt.ToleranceWarning")
+NODES = 4
+RANDOM = np.random.default_rng(1)
+TIMES, NOISE = RANDOM.uniform(0, 1, 400), RANDOM.normal(size=400)
+
+
+def squares(model, t, y):
+    return [lambda p, t=t[i::NODES], y=y[i::NODES]: np.mean((model(t, *p) - y) ** 2) for i in range(NODES)]
+
+
+def in_process(functions, x0, **settings):
+    return p2popt.minimize(functions, x0, **settings)
+
+
+def as_members(functions, x0, **settings):
+    """Each node then runs an application-driven loop."""
+
+    def member(swarm, rank):
+        return p2popt.minimize(functions[rank], x0, swarm=swarm, **settings)
+
+    results = p2popt.simulate(len(functions)).run(member)
+    assert all(np.array_equal(each.x, results[0].x) and each.success == results[0].success for each in results)
+    return results[0]
+
+
+ROUTES = pytest.mark.parametrize("solve", [in_process, as_members])
+
+
+def growth(t, height, rate, middle):
+    return height * (1 + np.tanh(rate * (t - middle) / 2)) / 2
+
+
+def saturation(t, height, rate):
+    return height * (1 - np.exp(np.minimum(-rate * t, 100)))
+
+
+@ROUTES
+def test_a_fit_leaves_a_plateau(solve):
+    days = 100 + 100 * TIMES
+    result = solve(squares(growth, days, growth(days, 3, 0.1, 150) + 0.05 * NOISE), [1, 1, 1])
+    assert result.success and np.allclose(result.x, [3, 0.1, 150], rtol=0.03)
+
+
+@ROUTES
+def test_a_fit_leaves_a_saddle_at_its_start(solve):
+    result = solve(squares(saturation, 100 * TIMES, saturation(100 * TIMES, 3, 0.05) + 0.05 * NOISE), [0, 0])
+    assert result.success and np.allclose(result.x, [3, 0.05], rtol=0.03)
+
+
+@pytest.mark.parametrize("has_objective", [True, False])
+def test_a_factorisation_leaves_zero(has_objective):
+    target = np.outer([1.0, 2, 3], [2.0, 1])
+
+    def pair(x):
+        r = np.outer(x[:3], x[3:]) - target
+        return (r * r).sum() / 2, np.r_[r @ x[3:], x[:3] @ r]
+
+    functions, jac = ([pair] * 2, True) if has_objective else (None, [lambda x: pair(x)[1]] * 2)
+    result = p2popt.minimize(functions, np.zeros(5), jac=jac)
+    assert result.success and pair(result.x)[0] < 1e-12
+
+
+def test_a_line_is_fitted_to_unix_milliseconds():
+    y = 20 + 5 * TIMES + 0.1 * NOISE
+    result = p2popt.minimize(squares(lambda t, a, b: a + b * t, 1.8e12 + 6e4 * TIMES, y), [0, 0], rounds=2000)
+    assert result.success and result.fun < 1.0001 * np.mean((np.polyval(np.polyfit(TIMES, y, 1), TIMES) - y) ** 2)
+
+
+def test_a_small_residual_in_a_ball_hides_no_entry():
+    columns = np.random.default_rng(0).normal(size=(400, 4))
+    rows, y = columns * [1e9, 1e9, 1e9, 1], columns.sum(1) + 0.1 * NOISE
+    sites = [lambda w, a=rows[i::2], b=y[i::2]: ((r := a @ w - b) @ r / 400, a.T @ r / 200) for i in range(2)]
+    result = p2popt.minimize(sites, np.zeros(4), jac=True, set="ball:r=10")
+    assert not result.success and result.verdict.reason == "refuted"
+
+
+def ridge_sites(dim, slip):
+    """The slip penalises the intercept in the gradient, but not in the objective."""
+    random = np.random.default_rng(0)
+    rows = random.normal(size=(4 * dim, dim))
+    y = rows @ random.normal(size=dim) + 1 + random.normal(size=4 * dim)
+
+    def pair(w, a, b):
+        r = a @ w[:-1] + w[-1] - b
+        value = r @ r / len(b) / 2 + 0.25 * w[:-1] @ w[:-1]
+        return value, np.r_[a.T @ r / len(b) + 0.5 * w[:-1], r.mean() + slip * w[-1]]
+
+    return [lambda w, i=i: pair(w, rows[i::NODES], y[i::NODES]) for i in range(NODES)]
+
+
+@ROUTES
+@pytest.mark.parametrize("slip", [0, 0.5])
+def test_a_gradient_that_is_wrong_in_one_entry_fails_the_run(solve, slip):
+    result = solve(ridge_sites(60, slip), np.zeros(61), jac=True)
+    assert result.success == (slip == 0) and result.verdict.diagnostics.wrong_gradient == (slip > 0)
+    assert ("correct the gradient" in result.message) == (slip > 0)
+
+
+def test_a_tolerance_of_0_asks_for_no_walk():
+    assert p2popt.minimize(ridge_sites(10, 0.5), np.zeros(11), jac=True, tolerance=0, rounds=60).success
+
+
+def test_a_penalty_does_not_hide_a_rounded_loss():
+    rows = np.random.default_rng(3).normal(size=(400, 3))
+    y = rows @ [3, -2, 1] + NOISE
+    sites = [lambda w, i=i: round(np.mean((rows[i::2] @ w - y[i::2]) ** 2), 2) + 0.01 * w @ w for i in range(2)]
+    result = p2popt.minimize(sites, np.zeros(3))
+    assert not result.success and result.fun < np.mean(y**2)
+
+
+# ---- minima that must keep their success
+
+
+def test_a_local_minimum_passes():
+    result = p2popt.minimize([lambda x: (x[0] ** 2 - 1) ** 2 + 0.3 * x[0]] * 2, [1.2])
+    assert result.success and 0.9 < result.x[0] < 1
+
+
+@pytest.mark.parametrize("dtype", ["f64", "f32"])
+@pytest.mark.parametrize("has_objective", [True, False])
+def test_redundant_and_unused_entries_pass(dtype, has_objective):
+    base = np.random.default_rng(2).normal(size=(40, 3))
+    rows, y = np.c_[base, base[:, 0] + base[:, 1], np.zeros(40)], base @ [1, 2, 3] + NOISE[:40]
+    pairs = [lambda w, a=rows[i::2], b=y[i::2]: ((r := a @ w - b) @ r / 2, a.T @ r) for i in range(2)]
+    functions, jac = (pairs, True) if has_objective else (None, [lambda w, f=f: f(w)[1] for f in pairs])
+    result = p2popt.minimize(functions, np.zeros(5), jac=jac, dtype=dtype)
+    assert result.success and np.allclose(rows @ result.x, rows @ np.linalg.lstsq(rows, y, rcond=None)[0], atol=1e-3)
+
+
+@ROUTES
+def test_a_walk_may_leave_the_domain_of_the_objective(solve):
+    """Only a walk goes so far along the entry that has no effect."""
+    result = solve([lambda x, c=c: (x[0] - c) ** 2 + 0 * math.log(x[1] + 10) for c in (1, 3)], [0, 1])
+    assert result.success and np.isclose(result.x[0], 2)

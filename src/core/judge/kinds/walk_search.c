@@ -1,0 +1,411 @@
+/* Chooses the orders of a walk test, and acts on its witness (walk_search.h). */
+#include "core/judge/kinds/walk_search.h"
+
+#include "core/judge/kinds/valley_walk.h"
+
+#include <stdlib.h>
+
+/* ---- constants, chosen empirically */
+
+enum { RESTARTS_MAX = 3 };
+/* Points above a witness that the root rejects. A wrong gradient would lead to such points for ever. */
+enum { REJECTIONS_MAX = 6 };
+/* A run has returned to the tested point if it is within this share of the distance of the witness. */
+static const double RETURN_SHARE = 0.5;
+/* Sections of one test, and of the edge of one plateau. Each divides that edge by 15. */
+enum { SECTIONS_MAX = 16, EDGE_SECTIONS = 2 };
+/* A direction is very flat if its curvature is below this share of that of the axes. */
+static const double FLAT_CURVATURE = 1e-3;
+/* A repeated mean gradient may differ by this multiple of its errors, and by this share of itself. */
+enum { REPETITION_MARGIN = 16 };
+static const double REPETITION_SHARE = 1e-3;
+
+typedef struct {
+    p2pi_walk_course course;
+    unsigned sections; /* of its edge so far */
+} walk_record;
+
+typedef struct p2pi_walk_search {
+    enum { IDLE, TESTING, SURVEYING, IN_VALLEY, RETURNING_TO_POINT, RETURNING_WITNESS } state;
+    p2pi_assessment waiting; /* of the tested point */
+    double gradient_error;   /* by which a repetition of `gradient` may differ */
+    double value;            /* the sum of f there */
+    double margin;           /* for the sum of f */
+    double loss;             /* the sum of f(x) - f(x_0) */
+    unsigned sections;
+    size_t count;
+    p2pi_valley_walk valley;
+    bool has_valley;   /* whose first point is valley.point */
+    p2p_stall failure; /* with RETURNING_WITNESS */
+
+    unsigned restarts, rejections;
+    double witness_value; /* the mean f at `witness`, plus the margin; NaN: unknown */
+    bool is_witness_start;
+
+    walk_record *walks; /* NULL before the first test. The vectors follow it in memory */
+    p2p_vec tested, gradient, witness;
+} walk_search;
+
+struct p2pi_walk_search *
+p2pi_walk_search_new(p2pi_arena *arena)
+{
+    return p2pi_arena_take(arena, sizeof(walk_search));
+}
+
+void
+p2pi_walk_abandon(p2pi_judge *self)
+{
+    self->walks->state = IDLE;
+}
+
+void
+p2pi_walk_start_over(p2pi_judge *self)
+{
+    free(self->walks->walks);
+    *self->walks = (walk_search){ .state = IDLE };
+}
+
+bool
+p2pi_walk_owns_point(const p2pi_judge *self)
+{
+    return self->walks->state != IDLE;
+}
+
+static p2p_status
+reserve(const p2pi_judge *self)
+{
+    const size_t count = p2pi_walk_count(P2PI_WALK_FAN, self->dim), bytes = p2pi_judge_vector_bytes(self);
+    walk_search *w = self->walks;
+
+    if (w->walks != NULL)
+        return P2P_OK;
+    w->walks = calloc(1, count * sizeof *w->walks + 4 * bytes);
+    if (w->walks == NULL)
+        return p2p_fail(P2P_ENOMEM, "no memory to test a result of %zu parameters", self->dim);
+    w->gradient = (p2p_vec){ w->walks + count, self->dim, self->type };
+    w->witness = (p2p_vec){ (uint8_t *)w->gradient.data + bytes, self->dim, self->type };
+    w->tested = (p2p_vec){ (uint8_t *)w->witness.data + bytes, self->dim, self->type };
+    w->valley.point = (p2p_vec){ (uint8_t *)w->tested.data + bytes, self->dim, self->type };
+    return P2P_OK;
+}
+
+static double
+mean_value(const p2pi_judge *self)
+{
+    return self->s->evidence.value / self->s->evidence.weight;
+}
+
+/* ---- the next point */
+
+static void
+request(const p2pi_judge *self, p2p_vec point, p2pi_walk_order order, p2pi_judgement *j)
+{
+    p2p_vec_copy(self->sum, p2p_view_of(point));
+    self->s->request = (p2pi_point_request){ .is_auxiliary = true, .walk = order };
+    j->has_next_point = true;
+}
+
+/* The nodes can only return the point that they have evaluated last. */
+static void
+return_witness(p2pi_judge *self, p2p_stall failure, p2pi_judgement *j)
+{
+    self->walks->state = RETURNING_WITNESS;
+    self->walks->failure = failure;
+    request(self, self->walks->witness, (p2pi_walk_order){ 0 }, j);
+}
+
+/* The witness gets an ordinary check, which begins a cycle there. The measure will rise, which is no stall. */
+static void
+restart_at_witness(p2pi_judge *self, double gain, p2pi_judgement *j)
+{
+    walk_search *w = self->walks;
+
+    w->witness_value = (w->value - gain + w->margin) / self->s->evidence.weight;
+    if (w->restarts++ == RESTARTS_MAX || !(self->flags & P2PI_CHECKS_CYCLES) || self->sums.probes == NULL) {
+        return_witness(self, P2P_STALLED_ABOVE_WITNESS, j);
+        return;
+    }
+    p2pi_check_log(self, P2P_LOG_NOTICE, "the objective is lower at %s, so the run continues from there",
+                   w->is_witness_start ? "the initial point" : "another point, although the gradient has vanished");
+    request(self, w->witness, (p2pi_walk_order){ 0 }, j);
+    self->s->request = (p2pi_point_request){ .measures = true };
+    self->s->backtracks = 0;
+    self->s->history = (p2pi_check_history){ 0 };
+    self->is_witness = true;
+    w->state = IDLE;
+}
+
+static void
+fail(p2pi_judge *self, p2pi_judgement *j)
+{
+    j->result.findings = (p2pi_findings){ .measure_value = INFINITY,
+                                          .goal = self->walks->waiting.found.goal,
+                                          .duality_gap = NAN,
+                                          .measure = P2P_MEASURE_GRADIENT_NORM,
+                                          .stall = self->walks->failure };
+    j->result.bound = INFINITY;
+    j->result.value = mean_value(self);
+    j->result.nodes = (uint32_t)self->facts.contributors;
+    j->result.flags = P2PI_ENDS_RUN;
+    j->delay = self->kind->delay(self);
+    p2pi_walk_start_over(self);
+}
+
+/* Returns the deepest witness, or else a plateau whose edge is still to be searched, or else `count`. Axes come last, and so are searched first. */
+static size_t
+next_walk(const walk_search *w)
+{
+    size_t chosen = w->count;
+
+    for (size_t k = 0; k < w->count; k++) {
+        const p2pi_walk_course *c = &w->walks[k].course;
+
+        if (c->course != P2PI_WALK_RISES && (chosen == w->count || c->gain >= w->walks[chosen].course.gain))
+            chosen = k;
+    }
+    return chosen;
+}
+
+static void
+pass(p2pi_judge *self, p2pi_judgement *j)
+{
+    const p2pi_assessment passed = self->walks->waiting;
+
+    p2pi_walk_start_over(self);
+    p2pi_check_decide(self, &passed, j);
+}
+
+static void
+enter_valley(p2pi_judge *self, p2pi_judgement *j)
+{
+    walk_search *w = self->walks;
+
+    w->state = IN_VALLEY;
+    w->valley = p2pi_valley_walk_of(p2p_view_of(w->tested), w->valley.point, w->value, w->margin);
+    request(self, w->valley.point, (p2pi_walk_order){ .stage = P2PI_WALK_SCREEN }, j);
+}
+
+static void
+continue_test(p2pi_judge *self, p2pi_judgement *j)
+{
+    walk_search *w = self->walks;
+    const size_t k = next_walk(w);
+
+    if (k == w->count || w->sections++ == SECTIONS_MAX) {
+        if (w->has_valley)
+            enter_valley(self, j);
+        else
+            pass(self, j);
+        return;
+    }
+    const p2pi_walk_course *c = &w->walks[k].course;
+    const p2pi_walk_order edge = { .stage = P2PI_WALK_SECTION, .walk = (uint32_t)k, .from = c->from, .to = c->to };
+
+    request(self, self->point, c->course == P2PI_WALK_FALLS ? p2pi_walk_confirmation(edge.walk, c->to) : edge, j);
+}
+
+/* ---- the sums */
+
+/* Without a confirmed minimum, or with a very flat direction, the matrix may hide a valley. */
+static void
+find_valley(p2pi_judge *self, double size)
+{
+    const p2pi_walk_sums *sums = self->walker->sums;
+    walk_search *w = self->walks;
+    const uint32_t k = p2pi_walk_flattest(sums, self->dim);
+    const bool is_suspect =
+        self->s->request.walk.stage == P2PI_WALK_FAN || p2pi_walk_curvature(sums, k) < FLAT_CURVATURE * size * size;
+
+    w->has_valley = is_suspect && sums->totals.slopes == 0 && self->walker->ground.shape != NULL;
+    if (!w->has_valley)
+        return;
+    p2pi_walker_place(self->walker, k, 1);
+    p2p_vec_copy(w->valley.point, p2p_view_of(self->walker->point));
+    w->has_valley = p2p_vec_first_nonfinite(p2p_view_of(w->valley.point)) == self->dim;
+}
+
+static void
+take_valley(p2pi_judge *self, p2pi_judgement *j)
+{
+    walk_search *w = self->walks;
+
+    if (self->precond.head->has_matrix && p2pi_valley_walk_take(&w->valley, self))
+        request(self, self->sum, (p2pi_walk_order){ .stage = P2PI_WALK_SCREEN }, j);
+    else if (w->valley.best.gain > w->margin) {
+        p2p_vec_copy(w->witness, p2p_view_of(w->valley.point));
+        w->is_witness_start = false;
+        restart_at_witness(self, w->valley.best.gain, j);
+    } else {
+        w->state = RETURNING_TO_POINT;
+        request(self, w->tested, (p2pi_walk_order){ 0 }, j);
+    }
+}
+
+static void
+take_fan(p2pi_judge *self, p2pi_judgement *j)
+{
+    const p2pi_walk_sums *sums = self->walker->sums;
+    const double size = p2pi_precond_exists(&self->precond) ? self->precond.head->size : 0;
+    const double tolerance = self->values->tolerance, weight = self->s->evidence.weight;
+    const bool limits_excess = p2pi_check_limits_excess(self);
+    walk_search *w = self->walks;
+
+    w->margin = p2pi_walk_margin(sums, self->problem, limits_excess ? 0 : tolerance, size * sqrt(weight));
+    w->margin += limits_excess ? tolerance * weight : 0;
+    w->count = sums->count;
+    w->sections = 0;
+    w->value = self->s->evidence.value;
+    find_valley(self, size * sqrt(weight));
+    for (uint32_t k = 0; k < sums->count; k++)
+        w->walks[k] = (walk_record){ .course = p2pi_walk_course_of(sums, self->s->request.walk, k, w->margin) };
+    w->loss = -sums->totals.start;
+    if (!(w->loss > w->margin) && next_walk(w) == w->count && !w->has_valley) {
+        pass(self, j);
+        return;
+    }
+    w->state = SURVEYING;
+    request(self, self->point, p2pi_walk_survey(sums), j);
+}
+
+/* A rounded objective has small dips everywhere. Test: test_one_node_may_round_its_values. */
+static void
+take_survey(p2pi_judge *self, p2pi_judgement *j)
+{
+    walk_search *w = self->walks;
+
+    w->state = TESTING;
+    w->margin += p2pi_walk_roughness(self->walker->sums);
+    for (size_t k = 0; k < w->count; k++)
+        if (w->walks[k].course.course == P2PI_WALK_FALLS && w->walks[k].course.gain <= w->margin)
+            w->walks[k].course.course = P2PI_WALK_RISES;
+    if (!(w->loss > w->margin)) {
+        continue_test(self, j);
+        return;
+    }
+    p2pi_walker_place_start(self->walker);
+    p2p_vec_copy(w->witness, p2p_view_of(self->walker->point));
+    w->is_witness_start = true;
+    restart_at_witness(self, w->loss, j);
+}
+
+static void
+take_section(p2pi_judge *self, p2pi_judgement *j)
+{
+    const p2pi_walk_order order = self->s->request.walk;
+    walk_search *w = self->walks;
+    walk_record *record = &w->walks[order.walk];
+    const bool is_confirmation = record->course.course == P2PI_WALK_FALLS;
+
+    if (is_confirmation && p2pi_walk_confirms(self->walker->sums, w->margin)) {
+        p2pi_walker_place(self->walker, order.walk, order.to);
+        p2p_vec_copy(w->witness, p2p_view_of(self->walker->point));
+        w->is_witness_start = false;
+        restart_at_witness(self, record->course.gain, j);
+        return;
+    }
+    record->course = p2pi_walk_course_of(self->walker->sums, order, 0, w->margin);
+    if (is_confirmation || (++record->sections == EDGE_SECTIONS && record->course.course == P2PI_WALK_BREAKS))
+        record->course.course = P2PI_WALK_RISES;
+    continue_test(self, j);
+}
+
+/*
+ * A node may have rejoined with other data since the point was assessed, or in continuous mode its data may have
+ * changed. The verdict is then dropped, and a new check begins. The same holds if the sites have walked differently.
+ */
+void
+p2pi_walk_conclude(p2pi_judge *self, p2pi_judgement *j)
+{
+    walk_search *w = self->walks;
+
+    if (!self->facts.includes_enough)
+        return;
+    if (w->state == RETURNING_WITNESS) {
+        fail(self, j);
+        return;
+    }
+    p2p_vec_scale(self->sum, p2pi_check_sums_are_finite(&self->sums) ? 1 / self->s->evidence.weight : NAN);
+    if (w->state == IN_VALLEY) {
+        take_valley(self, j);
+        return;
+    }
+    if (!(p2p_vec_distance(p2p_view_of(self->sum), p2p_view_of(w->gradient)) <= w->gradient_error))
+        return;
+    if (w->state == RETURNING_TO_POINT)
+        pass(self, j);
+    else if (self->walker->sums->is_void)
+        return;
+    else if (w->state == SURVEYING)
+        take_survey(self, j);
+    else if (self->s->request.walk.stage == P2PI_WALK_SECTION)
+        take_section(self, j);
+    else
+        take_fan(self, j);
+}
+
+/* ---- the start */
+
+static p2pi_walk_stage
+stage_of(const p2pi_judge *self, const p2pi_assessment *a)
+{
+    const bool was_accepted = (self->facts.repeats && self->facts.had_converged) || self->meets_tolerance;
+
+    if (!p2pi_meets_goal(a) || !self->facts.includes_enough || was_accepted || !p2pi_check_allows_walks(self))
+        return P2PI_NO_WALK;
+    if (a->found.measure == P2P_MEASURE_GRADIENT_NORM || a->found.measure == P2P_MEASURE_RESIDUAL)
+        return P2PI_WALK_FAN;
+    return isnan(mean_value(self)) ? P2PI_NO_WALK : P2PI_WALK_SCREEN;
+}
+
+/* In continuous mode, the objective may have changed since the witness. */
+static bool
+has_climbed_from_witness(const p2pi_judge *self)
+{
+    return self->walks->restarts > 0 && !self->values->is_continuous && mean_value(self) > self->walks->witness_value;
+}
+
+/* Only a wrong gradient leads from the witness straight back to the point that it has refuted. */
+static bool
+has_returned(const p2pi_judge *self)
+{
+    const walk_search *w = self->walks;
+    const double distance = p2p_vec_distance(p2p_view_of(w->witness), p2p_view_of(w->tested));
+
+    return !w->is_witness_start &&
+           p2p_vec_distance(p2p_view_of(self->point), p2p_view_of(w->tested)) < RETURN_SHARE * distance;
+}
+
+/* The descent test uses only gradients, and so misses a leap onto another plateau. Test: seed 4000128 of transformed_problems.py. */
+bool
+p2pi_walk_rejects_point(p2pi_judge *self)
+{
+    if (!has_climbed_from_witness(self) || has_returned(self) || self->s->backtracks == P2PI_BACKTRACKS_MAX)
+        return false;
+    return self->walks->rejections++ < REJECTIONS_MAX;
+}
+
+p2p_status
+p2pi_walk_decide(p2pi_judge *self, const p2pi_assessment *a, p2pi_judgement *j)
+{
+    const p2pi_evidence *e = &self->s->evidence;
+    const p2pi_walk_stage stage = stage_of(self, a);
+    walk_search *w = self->walks;
+
+    if (stage == P2PI_NO_WALK) {
+        p2pi_check_decide(self, a, j);
+        return P2P_OK;
+    }
+    P2P_TRY(reserve(self));
+    w->waiting = *a;
+    if (has_climbed_from_witness(self)) {
+        return_witness(self, has_returned(self) ? P2P_STALLED_BY_GRADIENT : P2P_STALLED_ABOVE_WITNESS, j);
+        return P2P_OK;
+    }
+    w->state = TESTING;
+    p2p_vec_copy(w->tested, p2p_view_of(self->point));
+    p2p_vec_copy(w->gradient, p2p_view_of(self->sum));
+    w->gradient_error = REPETITION_MARGIN * (e->rounding / e->weight + self->noise) +
+                        REPETITION_SHARE * p2p_vec_norm2(p2p_view_of(self->sum));
+    request(self, self->point, (p2pi_walk_order){ .stage = stage }, j);
+    return P2P_OK;
+}

@@ -1,0 +1,282 @@
+/* Sums the rises of the walks, and finds witnesses (walk_test.h). */
+#include "core/judge/numerics/walk_test.h"
+
+#include "core/base/cursor.h"
+#include "core/preconditioner/curvature/precond_builder.h"
+
+#include <math.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+/* ---- constants, chosen empirically with the plateaus, saddles and wrong gradients of transformed_problems.py */
+
+/* The steps of a walk grow by NEAR_GROWTH up to 512 times the size of x, and then by FAR_GROWTH up to 4e31 times. */
+enum { NEAR_STEPS = 8, NEAR_GROWTH = 8, FAR_GROWTH = 256 };
+static const double FIRST_STEP = 0x1p-12;
+/* Directions of a screen and of a fan. A large problem may need fewer gradients in all, and so gets a small fan. */
+enum { SCREENED = 2, RANDOM = 8, AXES = 16, FEW_AXES = 4 };
+/* A change of f counts above this share of |f|, this multiple of the noise, and that of the accuracy of x. */
+static const double VALUE_SHARE = 1e-6;
+enum { NOISE_MARGIN = 10, ACCURACY_MARGIN = 10 };
+/* Slopes have no |f| to compare with, and count above this share of the descent from x_0. */
+static const double SLOPE_SHARE = 1e-4;
+/* An abrupt rise is this many times that of a parabola, and follows level ground of at least this step. */
+enum { ABRUPTNESS = 4 };
+static const double PLATEAU_MIN = 0x1p-6;
+/* A survey ends before f has changed by this share, because a steep curve would pass for noise. */
+static const double SURVEY_SHARE = 0.1;
+/* A witness is repeated at steps that are up to this share shorter. */
+static const double CONFIRMED_SHARE = 0x1p-8;
+
+/* ---- the sums */
+
+size_t
+p2pi_walk_random_directions(size_t dim)
+{
+    return dim <= P2PI_SMALL_DIM_MAX ? RANDOM : SCREENED;
+}
+
+size_t
+p2pi_walk_axes(size_t dim)
+{
+    return dim <= P2PI_SMALL_DIM_MAX ? MIN(dim, AXES) : FEW_AXES;
+}
+
+uint32_t
+p2pi_walk_count(p2pi_walk_stage stage, size_t dim)
+{
+    if (stage == P2PI_WALK_FAN)
+        return (uint32_t)(2 * (p2pi_walk_random_directions(dim) + p2pi_walk_axes(dim)));
+    return stage == P2PI_WALK_SCREEN ? 2 * SCREENED : 1;
+}
+
+size_t
+p2pi_walk_sums_bytes(size_t dim, p2pi_walk_stage stage)
+{
+    return sizeof(p2pi_walk_sums) + p2pi_walk_count(stage, dim) * sizeof(p2pi_walk_rises);
+}
+
+bool
+p2pi_walk_order_is_valid(p2pi_walk_order order, size_t dim)
+{
+    if (order.stage != P2PI_WALK_SECTION)
+        return order.stage < P2PI_WALK_SECTION;
+    return order.walk < p2pi_walk_count(P2PI_WALK_FAN, dim) && order.from > 0 && order.to >= order.from &&
+           isfinite(order.to);
+}
+
+void
+p2pi_walk_sums_clear(p2pi_walk_sums *self, p2pi_walk_stage stage, size_t dim, uint32_t ground)
+{
+    *self = (p2pi_walk_sums){ .count = p2pi_walk_count(stage, dim), .ground = ground };
+    for (size_t w = 0; w < self->count; w++)
+        self->of[w] =
+            (p2pi_walk_rises){ .length = stage == P2PI_WALK_SECTION ? P2PI_SECTION_STEPS : P2PI_WALK_STEPS };
+}
+
+void
+p2pi_walk_sums_join_start(p2pi_walk_sums *self, uint32_t digest)
+{
+    if (self->start_digest != 0 && self->start_digest != digest)
+        self->totals.start = NAN;
+    self->start_digest = digest;
+}
+
+static size_t
+put(uint8_t *out, size_t at, const void *bytes, size_t len)
+{
+    if (out != NULL)
+        memcpy(out + at, bytes, len);
+    return at + len;
+}
+
+size_t
+p2pi_walk_sums_write(const p2pi_walk_sums *self, uint8_t *out)
+{
+    size_t at = put(out, 0, &self->start_digest, sizeof self->start_digest);
+
+    at = put(out, at, &self->ground, sizeof self->ground);
+    at = put(out, at, &self->totals, sizeof self->totals);
+    for (size_t w = 0; w < self->count && !self->is_void; w++) {
+        at = put(out, at, &(uint8_t){ (uint8_t)self->of[w].length }, 1);
+        at = put(out, at, self->of[w].rise, self->of[w].length * sizeof(double));
+    }
+    return at;
+}
+
+/* Any number is valid, because one that is not finite ends its walk. */
+bool
+p2pi_walk_sums_add(p2pi_walk_sums *self, const uint8_t *bytes, size_t len)
+{
+    p2pi_reader in = p2pi_reader_of(bytes, len);
+
+    p2pi_walk_sums_join_start(self, (uint32_t)p2pi_read_uint(&in, sizeof self->start_digest));
+    in.failed |= p2pi_read_uint(&in, sizeof self->ground) != self->ground;
+    self->totals.size += p2pi_read_double(&in);
+    self->totals.start += p2pi_read_double(&in);
+    for (size_t j = 0; j < P2PI_CLOUD_POINTS; j++)
+        self->totals.cloud[j] += p2pi_read_double(&in);
+    self->totals.slopes += p2pi_read_double(&in);
+    for (size_t w = 0; w < self->count && !in.failed; w++) {
+        const uint64_t length = p2pi_read_uint(&in, 1);
+
+        in.failed |= length > P2PI_WALK_STEPS;
+        for (size_t j = 0; j < length && !in.failed; j++)
+            self->of[w].rise[j] += p2pi_read_double(&in);
+        self->of[w].length = MIN(self->of[w].length, length);
+    }
+    const bool is_valid = !in.failed && p2pi_reader_left(&in) == 0;
+
+    self->is_void |= !is_valid;
+    return is_valid;
+}
+
+double
+p2pi_walk_step(p2pi_walk_order order, size_t j)
+{
+    double step = FIRST_STEP;
+
+    if (order.stage == P2PI_WALK_SECTION)
+        return order.from + (order.to - order.from) * (double)j / (P2PI_SECTION_STEPS - 1);
+    for (size_t i = 1; i <= j; i++)
+        step *= i < NEAR_STEPS ? NEAR_GROWTH : FAR_GROWTH;
+    return step;
+}
+
+/* ---- the judgement. gossip-lbfgs needs the same bits at all nodes, so this uses only + - * / */
+
+double
+p2pi_walk_noise(const p2pi_walk_sums *self, p2p_dtype type)
+{
+    double noise = p2p_dtype_epsilon(type) * self->totals.size;
+
+    for (size_t j = 0; j < P2PI_CLOUD_POINTS; j++)
+        noise = fmax(noise, fabs(self->totals.cloud[j]));
+    return NOISE_MARGIN * noise;
+}
+
+/*
+ * An error of x within the tolerance is no fault. It raises f by its square, relative to the descent from x_0 or to
+ * the size of x. A given tolerance may refer to a gradient, which bounds the error only weakly, or to f itself.
+ */
+double
+p2pi_walk_margin(const p2pi_walk_sums *self, const p2p_problem *problem, double tolerance, double size)
+{
+    const p2pi_walk_totals *t = &self->totals;
+    const double error = ACCURACY_MARGIN * p2pi_newton_goal(problem), given = tolerance > 0 ? tolerance : 0;
+    const double descent = isfinite(t->start) ? fabs(t->start) : 0;
+
+    return fmax(VALUE_SHARE, given) * t->size + fmax(t->slopes > 0 ? SLOPE_SHARE : 0, given) * descent +
+           fmax(error * error, given * given) * fmax(descent, size * size) + p2pi_walk_noise(self, problem->type);
+}
+
+static bool
+is_abrupt(double from, double to, double level, double rise)
+{
+    return from >= PLATEAU_MIN && !(rise <= ABRUPTNESS * fabs(level) * (to / from) * (to / from));
+}
+
+p2pi_walk_course
+p2pi_walk_course_of(const p2pi_walk_sums *self, p2pi_walk_order order, uint32_t walk, double margin)
+{
+    const p2pi_walk_rises *w = &self->of[walk];
+    p2pi_walk_course c = { .course = P2PI_WALK_RISES };
+    size_t j = 0;
+
+    for (; j < w->length && w->rise[j] <= margin - c.gain && isfinite(w->rise[j]); j++)
+        if (-w->rise[j] > c.gain) {
+            c.gain = -w->rise[j];
+            c.to = p2pi_walk_step(order, j);
+        }
+    if (c.gain > margin)
+        c.course = P2PI_WALK_FALLS;
+    else if (j > 0 && j < w->length &&
+             is_abrupt(p2pi_walk_step(order, j - 1), p2pi_walk_step(order, j), w->rise[j - 1], w->rise[j]))
+        c = (p2pi_walk_course){ .course = P2PI_WALK_BREAKS,
+                                .from = p2pi_walk_step(order, j - 1),
+                                .to = p2pi_walk_step(order, j) };
+    return c;
+}
+
+/* The first step is too short to show a low curvature, so the second decides. */
+double
+p2pi_walk_curvature(const p2pi_walk_sums *self, uint32_t walk)
+{
+    const p2pi_walk_rises *there = &self->of[walk], *back = &self->of[walk ^ 1];
+    const double step = p2pi_walk_step((p2pi_walk_order){ 0 }, 1), bend = there->rise[1] + back->rise[1];
+
+    return MIN(there->length, back->length) > 1 && isfinite(bend) ? bend / (step * step) : INFINITY;
+}
+
+uint32_t
+p2pi_walk_flattest(const p2pi_walk_sums *self, size_t dim)
+{
+    uint32_t flattest = 0;
+
+    for (uint32_t k = 2; k < MIN(self->count, 2 * p2pi_walk_random_directions(dim)); k += 2)
+        if (p2pi_walk_curvature(self, k) < p2pi_walk_curvature(self, flattest))
+            flattest = k;
+    return flattest + (self->of[flattest + 1].rise[1] < self->of[flattest].rise[1]);
+}
+
+p2pi_walk_order
+p2pi_walk_survey(const p2pi_walk_sums *self)
+{
+    const p2pi_walk_rises *w = &self->of[0];
+    size_t last = 0;
+
+    while (last + 1 < MIN(w->length, NEAR_STEPS) && fabs(w->rise[last + 1]) <= SURVEY_SHARE * self->totals.size)
+        last++;
+    const double to = p2pi_walk_step((p2pi_walk_order){ 0 }, last);
+
+    return (p2pi_walk_order){ .stage = P2PI_WALK_SECTION, .from = to / P2PI_SECTION_STEPS, .to = to };
+}
+
+static int
+compare_doubles(const void *a, const void *b)
+{
+    return (*(const double *)a > *(const double *)b) - (*(const double *)a < *(const double *)b);
+}
+
+/*
+ * High differences remove a smooth function and leave its noise, and their median ignores a single cliff.
+ * Source: More, Wild, SIAM J. Sci. Comput. 33(3), 2011.
+ */
+double
+p2pi_walk_roughness(const p2pi_walk_sums *self)
+{
+    enum { ORDER = 6, COUNT = P2PI_SECTION_STEPS - ORDER, MEDIAN_PER_DEVIATION = 20 };
+    double d[P2PI_SECTION_STEPS];
+
+    memcpy(d, self->of[0].rise, sizeof d);
+    for (size_t order = 1; order <= ORDER; order++)
+        for (size_t j = 0; j + order < P2PI_SECTION_STEPS; j++)
+            d[j] = d[j + 1] - d[j];
+    for (size_t j = 0; j < COUNT; j++)
+        d[j] = isfinite(d[j]) ? fabs(d[j]) : 0;
+    qsort(d, COUNT, sizeof *d, compare_doubles);
+    return NOISE_MARGIN * d[COUNT / 2] / MEDIAN_PER_DEVIATION;
+}
+
+p2pi_walk_order
+p2pi_walk_confirmation(uint32_t walk, double step)
+{
+    return (p2pi_walk_order){
+        .stage = P2PI_WALK_SECTION, .walk = walk, .from = step * (1 - CONFIRMED_SHARE), .to = step
+    };
+}
+
+/* All points must be lower, by more than they differ from each other. */
+bool
+p2pi_walk_confirms(const p2pi_walk_sums *self, double margin)
+{
+    double highest = -INFINITY, lowest = INFINITY;
+
+    for (size_t j = 0; j < P2PI_SECTION_STEPS; j++) {
+        if (j >= self->of[0].length || !isfinite(self->of[0].rise[j]))
+            return false;
+        highest = fmax(highest, self->of[0].rise[j]);
+        lowest = fmin(lowest, self->of[0].rise[j]);
+    }
+    return highest + (highest - lowest) < -margin;
+}

@@ -1,0 +1,348 @@
+/* The directions and the points of the walks at one site (walker.h). */
+#include "core/judge/numerics/walker.h"
+
+#include "core/base/crc32.h"
+#include "core/problem/limits.h"
+
+#include <float.h>
+#include <math.h>
+#include <p2popt/internal/problem_details.h>
+#include <p2popt/random.h>
+#include <string.h>
+#include <sys/param.h>
+
+/* ---- constants, chosen empirically */
+
+/* Without an objective, the first steps are too short to show a witness, and would each cost a gradient. */
+enum { STEPS_WITHOUT_SLOPES = 2 };
+/* The points of the cloud are multiples of x, which differ by this share. */
+static const double CLOUD_SPACING = 0x1p-22;
+/* Sites that must stay in step cannot end a walk on their own, and take this many steps. */
+enum { STEPS_IN_STEP = 6 };
+/* A site ends a walk once the curvature has raised its own f by this share, so that it stays near x if it can. */
+static const double REACH_SHARE = 1e-2;
+/* Rounding errors of a rise, as a multiple of the machine epsilon. */
+enum { SLOPE_ROUNDINGS = 16 };
+
+/* ---- directions */
+
+static double
+scale_of(const p2pi_walk_ground *ground, size_t k)
+{
+    return ground->scale != NULL ? ground->scale(ground->user, k) : 1;
+}
+
+/* An entry is the more suspect the flatter f is along it, and the smaller it has stayed. */
+static double
+suspicion_of(const p2pi_walk_ground *ground, size_t k)
+{
+    const double x_k = p2p_vec_get(ground->x, k);
+
+    return p2pi_is_at_limit(p2pi_limits_of(ground->problem, k), x_k) ? 0 : scale_of(ground, k) / fabs(x_k);
+}
+
+/* Returns the entry of axis j: that entry, or in a large problem the most suspect of an equal share of them. */
+static size_t
+entry_of_axis(const p2pi_walk_ground *ground, size_t j)
+{
+    size_t chosen = j;
+
+    for (size_t k = j; k < ground->x.dim; k += p2pi_walk_axes(ground->x.dim))
+        if (suspicion_of(ground, k) > suspicion_of(ground, chosen))
+            chosen = k;
+    return chosen;
+}
+
+/*
+ * Turn a vector of the preconditioned variables into a direction as long as x, in which the flat ones then prevail. An entry that a bound or a kink holds
+ * stays there, because its slope would hide all others.
+ */
+static void
+shape_direction(const p2pi_walk_ground *ground, double *v)
+{
+    double size = 0, length = 0, largest = 0;
+
+    if (ground->shape != NULL)
+        ground->shape(ground->user, v);
+    for (size_t k = 0; k < ground->x.dim; k++) {
+        const double x_k = p2p_vec_get(ground->x, k), t_k = scale_of(ground, k);
+
+        if (p2pi_is_at_limit(p2pi_limits_of(ground->problem, k), x_k))
+            v[k] = 0;
+        v[k] *= ground->shape != NULL ? 1 : t_k;
+        size += x_k / t_k * (x_k / t_k);
+        length += v[k] / t_k * (v[k] / t_k);
+        largest = fmax(largest, fabs(v[k]));
+    }
+    if (length > 0)
+        p2p_vec_scale((p2p_vec){ v, ground->x.dim, P2P_F64 }, size > 0 ? sqrt(size / length) : 1 / largest);
+}
+
+static void
+orient(p2pi_walker *self, size_t j)
+{
+    const p2pi_walk_ground *ground = &self->ground;
+    const size_t dim = ground->x.dim, randoms = p2pi_walk_random_directions(dim);
+    double *v = self->direction;
+
+    if (self->oriented == j + 1)
+        return;
+    self->oriented = j + 1;
+    if (j < randoms) {
+        p2p_random random = p2p_random_open(j, 0, 0, P2P_STREAM_METHOD);
+
+        p2p_random_uniform(&random, dim, v);
+        for (size_t k = 0; k < dim; k++)
+            v[k] -= 0.5;
+        shape_direction(ground, v);
+        return;
+    }
+    memset(v, 0, dim * sizeof *v);
+    const size_t k = entry_of_axis(ground, j - randoms);
+
+    v[k] = p2p_vec_get(ground->x, k) != 0 ? fabs(p2p_vec_get(ground->x, k)) : 1;
+}
+
+/* A prox with so short a step only projects. If it fails, the point is not finite and ends its walk. */
+static void
+project(p2pi_walker *self)
+{
+    p2p_problem *problem = self->ground.problem;
+
+    if (p2p_vec_first_nonfinite(p2p_view_of(self->point)) < self->point.dim)
+        return;
+    if (p2p_problem_prox(problem, FLT_MIN, self->point) != P2P_OK)
+        p2p_vec_fill(self->point, NAN);
+}
+
+void
+p2pi_walker_place(p2pi_walker *self, uint32_t walk, double step)
+{
+    orient(self, walk / 2);
+    for (size_t k = 0; k < self->point.dim; k++)
+        p2p_vec_set(self->point, k, p2p_vec_get(self->ground.x, k) + (walk % 2 ? -step : step) * self->direction[k]);
+    project(self);
+}
+
+void
+p2pi_walker_place_start(p2pi_walker *self)
+{
+    p2p_vec_convert(self->point, self->ground.start);
+    project(self);
+}
+
+/* ---- the points of an order */
+
+enum { AT_START = P2PI_CLOUD_POINTS, FIRST_STEP_INDEX };
+
+static bool
+is_section(const p2pi_walker *self)
+{
+    return self->order.stage == P2PI_WALK_SECTION;
+}
+
+/* The two walks of a direction take turns, so that the sum of their rises shows the curvature. */
+static size_t
+walk_at(const p2pi_walker *self)
+{
+    const size_t i = self->index - FIRST_STEP_INDEX;
+
+    return is_section(self) ? 0 : i / (2 * P2PI_WALK_STEPS) * 2 + i % 2;
+}
+
+static size_t
+step_at(const p2pi_walker *self)
+{
+    const size_t i = self->index - FIRST_STEP_INDEX;
+
+    return is_section(self) ? i : i % (2 * P2PI_WALK_STEPS) / 2;
+}
+
+static bool
+is_finished(const p2pi_walker *self)
+{
+    return self->index >=
+           FIRST_STEP_INDEX + (is_section(self) ? P2PI_SECTION_STEPS : self->sums->count * P2PI_WALK_STEPS);
+}
+
+static void
+shorten_walk(const p2pi_walker *self, size_t w, size_t length)
+{
+    self->sums->of[w].length = MIN(self->sums->of[w].length, length);
+}
+
+/* A user's prox may belong to a regulariser whose value is unknown. Only a projection leaves its results unchanged. */
+static double
+regulariser_at(p2pi_walker *self, p2p_view y)
+{
+    p2p_problem *problem = self->ground.problem;
+    double psi;
+
+    if (problem->user.prox != NULL && problem->user.regulariser == NULL) {
+        p2p_vec_copy(self->other, y);
+        if (p2p_problem_prox(problem, 1, self->other) != P2P_OK ||
+            p2p_vec_distance(p2p_view_of(self->other), y) >
+                SLOPE_ROUNDINGS * p2p_dtype_epsilon(y.type) * p2p_vec_norm2(y))
+            return NAN;
+    }
+    return p2p_problem_regulariser(problem, y, &psi) == P2P_OK ? problem->weight * psi : NAN;
+}
+
+void
+p2pi_walker_begin(p2pi_walker *self, double value)
+{
+    const p2pi_walk_ground *ground = &self->ground;
+    const bool has_value = isfinite(value);
+
+    self->value = has_value ? value : NAN;
+    self->psi = regulariser_at(self, ground->x);
+    self->oriented = 0;
+    self->reach = has_value ? REACH_SHARE * fabs(value) : 0;
+    self->index = is_section(self) ? FIRST_STEP_INDEX : 0;
+    self->has_ended[0] = self->has_ended[1] = false;
+    self->sums->totals.size += has_value ? fabs(value) : 0;
+    self->sums->totals.slopes += !has_value;
+    p2pi_walk_sums_join_start(
+        self->sums, p2pi_crc32(0, ground->start.data, ground->start.dim * p2p_dtype_size(ground->start.type)) | 1);
+    if (has_value || self->order.stage != P2PI_WALK_SCREEN || ground->is_in_step)
+        return;
+    for (size_t w = 0; w < self->sums->count; w++) /* a gradient cannot contradict itself */
+        self->sums->of[w].length = 0;
+    self->index = FIRST_STEP_INDEX + self->sums->count * P2PI_WALK_STEPS;
+}
+
+static void
+end_walks(p2pi_walker *self)
+{
+    self->has_ended[0] = self->has_ended[1] = true;
+}
+
+/*
+ * The slopes of the sites cancel only in the sum, so a site ends a pair of walks by the sum of their rises, which lacks
+ * the slope. If one of them has left the domain of f, the other is on its own. A step is withdrawn once the rounding
+ * errors of that cancellation could pass for a descent.
+ */
+static void
+end_walks_if_steep(p2pi_walker *self, double rise)
+{
+    const size_t w = walk_at(self);
+    const double first = self->first_rise, rounding = SLOPE_ROUNDINGS * p2p_dtype_epsilon(self->point.type);
+
+    self->has_ended[w % 2] |= !isfinite(rise);
+    self->first_rise = rise;
+    if (w % 2 == 0)
+        return;
+    if (!isfinite(rise + first)) {
+        if (fmax(fabs(rise), fabs(first)) > self->reach / REACH_SHARE)
+            end_walks(self);
+        return;
+    }
+    if (rise + first > self->reach)
+        end_walks(self);
+    if (rounding * fabs(rise - first) > fmax(fabs(rise + first), self->reach * REACH_SHARE * REACH_SHARE)) {
+        shorten_walk(self, w - 1, step_at(self));
+        shorten_walk(self, w, step_at(self));
+        end_walks(self);
+    }
+}
+
+static void
+add_rise(p2pi_walker *self, double rise)
+{
+    p2pi_walk_totals *totals = &self->sums->totals;
+
+    if (self->index < P2PI_CLOUD_POINTS)
+        totals->cloud[self->index] += rise;
+    else if (self->index == AT_START) {
+        totals->start += rise;
+        self->reach =
+            fmax(self->reach, REACH_SHARE * (isnan(self->value) ? 1 : REACH_SHARE * REACH_SHARE) * fabs(rise));
+    } else {
+        p2pi_walk_rises *walk = &self->sums->of[walk_at(self)];
+
+        walk->rise[step_at(self)] += rise;
+        if (!is_section(self) && !self->ground.is_in_step)
+            end_walks_if_steep(self, rise);
+    }
+    self->index++;
+}
+
+/* Returns false if the walk of the current index has ended at this site. */
+static bool
+place_step(p2pi_walker *self)
+{
+    const size_t w = walk_at(self), j = step_at(self);
+
+    if (j == 0)
+        self->has_ended[w % 2] = false;
+    if (self->has_ended[w % 2] || (self->ground.is_in_step && !is_section(self) && j >= STEPS_IN_STEP)) {
+        shorten_walk(self, w, j);
+        return false;
+    }
+    p2pi_walker_place(self, is_section(self) ? self->order.walk : (uint32_t)w, p2pi_walk_step(self->order, j));
+    return true;
+}
+
+static bool
+place_next(p2pi_walker *self)
+{
+    if (self->index > AT_START)
+        return place_step(self);
+    if (self->index == AT_START) {
+        p2pi_walker_place_start(self);
+        return true;
+    }
+    p2p_vec_convert(self->point, self->ground.x);
+    p2p_vec_scale(self->point, 1 - CLOUD_SPACING * (double)(self->index + 1));
+    project(self);
+    return true;
+}
+
+static bool
+is_too_near_for_slopes(const p2pi_walker *self)
+{
+    if (!isnan(self->value) || is_section(self) || self->index == AT_START)
+        return false;
+    return self->index < AT_START || step_at(self) < STEPS_WITHOUT_SLOPES;
+}
+
+bool
+p2pi_walker_next(p2pi_walker *self)
+{
+    const p2p_view y = p2p_view_of(self->point);
+
+    while (!is_finished(self)) {
+        if (!place_next(self) || p2p_vec_first_nonfinite(y) < y.dim)
+            add_rise(self, NAN);
+        else if (p2p_vec_distance(y, self->ground.x) == 0 || is_too_near_for_slopes(self))
+            add_rise(self, 0);
+        else
+            return true;
+    }
+    return false;
+}
+
+void
+p2pi_walker_take(p2pi_walker *self, double value, p2p_view g)
+{
+    const p2p_view y = p2p_view_of(self->point);
+    const double psi = regulariser_at(self, y);
+    double rise = isnan(self->value) ? psi - self->psi : value + psi - self->value;
+
+    for (size_t k = 0; isnan(self->value) && k < y.dim; k++)
+        rise += p2p_vec_get(g, k) * (p2p_vec_get(y, k) - p2p_vec_get(self->ground.x, k));
+    add_rise(self, isfinite(rise) && !isnan(self->psi) ? rise : NAN);
+}
+
+void
+p2pi_walker_call(p2pi_walker *self)
+{
+    p2p_problem *problem = self->ground.problem;
+    double value;
+
+    while (problem->user.objective != NULL && !isnan(self->value) && p2pi_walker_next(self)) {
+        const bool has_value = p2p_problem_value(problem, p2p_view_of(self->point), NULL, 0, &value) == P2P_OK;
+
+        p2pi_walker_take(self, has_value ? value : NAN, (p2p_view){ 0 });
+    }
+}
