@@ -75,6 +75,34 @@ def test_a_line_is_fitted_to_unix_milliseconds():
     assert result.success and result.fun < 1.0001 * np.mean((np.polyval(np.polyfit(TIMES, y, 1), TIMES) - y) ** 2)
 
 
+def line_pairs(t, y):
+    def pair(w, t, y):
+        r = w[0] + w[1] * t - y
+        return r @ r / len(r), 2 * np.r_[r.sum(), r @ t] / len(r)
+
+    return [lambda w, i=i: pair(w, t[i::2], y[i::2]) for i in range(2)]
+
+
+@pytest.mark.parametrize("seconds", [60, 10, 1])
+def test_a_distant_minimum_is_no_ray(seconds):
+    y = 20 + 5 * TIMES + 0.1 * NOISE
+    result = p2popt.minimize(line_pairs(1.8e9 + seconds * TIMES, y), [0, 0], jac=True, rounds=3000)
+    assert result.success and result.fun < 1.01 * np.mean((np.polyval(np.polyfit(TIMES, y, 1), TIMES) - y) ** 2)
+
+
+@pytest.mark.parametrize("dtype", ["f64", "f32"])
+@pytest.mark.parametrize("seed", range(3))
+def test_a_ray_with_an_objective_is_still_unbounded(seed, dtype):
+    random = np.random.default_rng(seed)
+    rows, slope = random.normal(size=(3, 4)), random.normal(size=4)
+
+    def pair(x):
+        scores = rows @ x
+        return scores @ scores / 2 - slope @ x, rows.T @ scores - slope
+
+    assert p2popt.minimize([pair] * 2, np.zeros(4), jac=True, dtype=dtype, rounds=3000).verdict.reason == "unbounded"
+
+
 def test_a_small_residual_in_a_ball_hides_no_entry():
     columns = np.random.default_rng(0).normal(size=(400, 4))
     rows, y = columns * [1e9, 1e9, 1e9, 1], columns.sum(1) + 0.1 * NOISE

@@ -66,24 +66,6 @@ evaluate(p2pi_judge *self, bool has_copy, bool *counts)
     return p2pi_check_begin_walk(self);
 }
 
-/*
- * Explain a missed goal by a ray (core/preconditioner/optimality/descent_ray.h), and end the run once the ray is
- * shown. A run that has just resumed continues, because the ray may stem from older data. In continuous mode, the
- * data may yet change.
- */
-static void
-report_ray(const p2pi_judge *self, const p2pi_assessment *a, p2pi_check_result *result)
-{
-    const bool has_missed = result->findings.measure != P2P_MEASURE_NONE && !p2pi_meets_goal(a);
-
-    if (!has_missed || self->facts.repeats || self->values->is_continuous)
-        return;
-    if (self->s->descent.evidence >= P2PI_RAY_IS_LIKELY)
-        result->flags |= P2PI_HAS_RAY;
-    if (self->s->descent.evidence == P2PI_RAY_IS_SHOWN)
-        result->flags |= P2PI_ENDS_RUN;
-}
-
 /* An interim check has found something that its probes cannot decide, so evaluate the point again with all of them. */
 static void
 repeat_in_full(p2pi_judge *self, p2pi_judgement *j)
@@ -163,7 +145,6 @@ conclude(p2pi_judge *self, p2pi_judgement *j)
     P2P_TRY(p2pi_walk_decide(self, &a, j));
     if (j->has_next_point)
         return P2P_OK;
-    report_ray(self, &a, &j->result);
     p2pi_best_review_result(self, &j->result);
     p2pi_descent_plan(self, &a, j);
     if (p2pi_attempt_follows_hand_over(self))

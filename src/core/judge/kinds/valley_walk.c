@@ -10,12 +10,10 @@
 enum { GROWTH = 16, STRIDES_MAX = 12 };
 /* Newton steps towards the floor after each stride. */
 enum { CORRECTIONS_MAX = 4 };
-
-p2pi_valley_walk
-p2pi_valley_walk_of(p2p_view x, p2p_vec point, double value, double margin)
-{
-    return (p2pi_valley_walk){ .x = x, .point = point, .value = value, .margin = margin, .place = 1, .length = 1 };
-}
+/* A Newton step may gain this multiple of what an inaccurate matrix predicts. */
+enum { DECREMENT_MARGIN = 10 };
+/* If the fall is this multiple of the noise, a further stride along a ray would still have shown more. */
+enum { CLEAR_FALL = 1000 };
 
 /* The matrix of such a problem is inaccurate, so the parabola of the last Newton step gives the length of the next. */
 static void
@@ -43,6 +41,16 @@ find_step(p2pi_valley_walk *self, const p2pi_judge *judge, double *step)
             step[k] = 0;
         self->last_slope += judge->s->evidence.weight * p2p_vec_get(g, k) * step[k];
     }
+}
+
+void
+p2pi_valley_walk_begin(p2pi_valley_walk *self, const p2pi_judge *judge, p2p_view x, double margin)
+{
+    *self = (p2pi_valley_walk){
+        .x = x, .point = self->point, .value = judge->s->evidence.value, .place = 1, .length = 1
+    };
+    find_step(self, judge, judge->walker->direction);
+    self->margin = margin + DECREMENT_MARGIN * fabs(self->last_slope);
 }
 
 /* Returns the vertex of the parabola through three marks, of which b is the lowest and lies between the others. */
@@ -91,8 +99,10 @@ p2pi_valley_walk_take(p2pi_valley_walk *self, p2pi_judge *judge)
     if (!p2pi_check_sums_are_finite(&judge->sums))
         return false;
     find_step(self, judge, step);
-    if (falls)
+    if (falls) {
         p2p_vec_copy(self->point, y);
+        self->noise = noise;
+    }
     if (falls || !(self->length * self->last_slope > noise) || self->corrections++ == CORRECTIONS_MAX) {
         self->corrections = 0;
         self->place = next_place(self, mark, falls);
@@ -105,4 +115,10 @@ p2pi_valley_walk_take(p2pi_valley_walk *self, p2pi_judge *judge)
     if (self->place == 0 || p2p_vec_first_nonfinite(p2p_view_of(judge->sum)) < y.dim)
         return false;
     return p2p_problem_prox(judge->problem, FLT_MIN, judge->sum) == P2P_OK;
+}
+
+bool
+p2pi_valley_walk_has_minimum(const p2pi_valley_walk *self)
+{
+    return self->is_last && self->best.gain > CLEAR_FALL * self->noise;
 }

@@ -23,16 +23,22 @@ typedef struct {
     p2pi_valley_mark best, behind;
     unsigned strides, corrections;
     bool is_last;
+    double noise;                  /* of f at the lowest point */
     double length;                 /* of a Newton step, as a multiple of that which the matrix suggests */
     double last_value, last_slope; /* the sum of f before the latest one, and its slope along the suggested step */
 } p2pi_valley_walk;
 
-/** Returns a walk whose first stride ends at `point`. */
-p2pi_valley_walk p2pi_valley_walk_of(p2p_view x, p2p_vec point, double value, double margin);
+/**
+ * Begin at the evaluation point x, with its sums as below. The first stride ends at self->point. The margin grows by
+ * what a Newton step would gain at x, because that is no property of the valley.
+ */
+void p2pi_valley_walk_begin(p2pi_valley_walk *self, const p2pi_judge *judge, p2p_view x, double margin);
 /**
  * Take the sums at the evaluation point, with the mean gradient in judge->sum. Returns true if that has become the next
  * point. The preconditioner must have a matrix.
  */
 bool p2pi_valley_walk_take(p2pi_valley_walk *self, p2pi_judge *judge);
+/** After the last point: returns true if the fall has ended, and not because rounding errors have hidden it. */
+bool p2pi_valley_walk_has_minimum(const p2pi_valley_walk *self);
 
 #endif

@@ -3,6 +3,7 @@
 
 #include "core/judge/kinds/valley_walk.h"
 
+#include <p2popt/internal/problem_details.h>
 #include <stdlib.h>
 
 /* ---- constants, chosen empirically */
@@ -31,10 +32,12 @@ typedef struct p2pi_walk_search {
     double gradient_error;   /* by which a repetition of `gradient` may differ */
     double value;            /* the sum of f there */
     double margin;           /* for the sum of f */
+    double valley_margin;    /* without the allowance for the error of x, which an offset inflates */
     double loss;             /* the sum of f(x) - f(x_0) */
     unsigned sections;
     size_t count;
     p2pi_valley_walk valley;
+    bool follows_ray;  /* the point has missed its goal, and only the valley is searched */
     bool has_valley;   /* whose first point is valley.point */
     p2p_stall failure; /* with RETURNING_WITNESS */
 
@@ -114,13 +117,13 @@ return_witness(p2pi_judge *self, p2p_stall failure, p2pi_judgement *j)
     request(self, self->walks->witness, (p2pi_walk_order){ 0 }, j);
 }
 
-/* The witness gets an ordinary check, which begins a cycle there. The measure will rise, which is no stall. */
+/* The witness, whose gain exceeds the margin by `clear_gain`, gets an ordinary check, which begins a cycle there. The measure will rise, which is no stall. */
 static void
-restart_at_witness(p2pi_judge *self, double gain, p2pi_judgement *j)
+restart_at_witness(p2pi_judge *self, double clear_gain, p2pi_judgement *j)
 {
     walk_search *w = self->walks;
 
-    w->witness_value = (w->value - gain + w->margin) / self->s->evidence.weight;
+    w->witness_value = (w->value - clear_gain) / self->s->evidence.weight;
     if (w->restarts++ == RESTARTS_MAX || !(self->flags & P2PI_CHECKS_CYCLES) || self->sums.probes == NULL) {
         return_witness(self, P2P_STALLED_ABOVE_WITNESS, j);
         return;
@@ -131,6 +134,8 @@ restart_at_witness(p2pi_judge *self, double gain, p2pi_judgement *j)
     self->s->request = (p2pi_point_request){ .measures = true };
     self->s->backtracks = 0;
     self->s->history = (p2pi_check_history){ 0 };
+    if (w->follows_ray)
+        self->s->descent = (p2pi_descent_ray){ 0 };
     self->is_witness = true;
     w->state = IDLE;
 }
@@ -181,7 +186,7 @@ enter_valley(p2pi_judge *self, p2pi_judgement *j)
     walk_search *w = self->walks;
 
     w->state = IN_VALLEY;
-    w->valley = p2pi_valley_walk_of(p2p_view_of(w->tested), w->valley.point, w->value, w->margin);
+    p2pi_valley_walk_begin(&w->valley, self, p2p_view_of(w->tested), w->valley_margin);
     request(self, w->valley.point, (p2pi_walk_order){ .stage = P2PI_WALK_SCREEN }, j);
 }
 
@@ -192,7 +197,7 @@ continue_test(p2pi_judge *self, p2pi_judgement *j)
     const size_t k = next_walk(w);
 
     if (k == w->count || w->sections++ == SECTIONS_MAX) {
-        if (w->has_valley)
+        if (w->has_valley && self->precond.head->has_matrix)
             enter_valley(self, j);
         else
             pass(self, j);
@@ -216,12 +221,16 @@ find_valley(p2pi_judge *self, double size)
     const bool is_suspect =
         self->s->request.walk.stage == P2PI_WALK_FAN || p2pi_walk_curvature(sums, k) < FLAT_CURVATURE * size * size;
 
-    w->has_valley = is_suspect && sums->totals.slopes == 0 && self->walker->ground.shape != NULL;
+    w->has_valley = (is_suspect || w->follows_ray) && sums->totals.slopes == 0 && self->walker->ground.shape != NULL;
     if (!w->has_valley)
         return;
-    p2pi_walker_place(self->walker, k, 1);
+    if (w->follows_ray)
+        p2p_vec_combine(self->walker->point, 2, p2p_view_of(self->point), -1, p2p_view_of(self->start));
+    else
+        p2pi_walker_place(self->walker, k, 1);
+    w->has_valley = p2p_problem_prox(self->problem, FLT_MIN, self->walker->point) == P2P_OK;
     p2p_vec_copy(w->valley.point, p2p_view_of(self->walker->point));
-    w->has_valley = p2p_vec_first_nonfinite(p2p_view_of(w->valley.point)) == self->dim;
+    w->has_valley &= p2p_vec_first_nonfinite(p2p_view_of(w->valley.point)) == self->dim;
 }
 
 static void
@@ -231,10 +240,11 @@ take_valley(p2pi_judge *self, p2pi_judgement *j)
 
     if (self->precond.head->has_matrix && p2pi_valley_walk_take(&w->valley, self))
         request(self, self->sum, (p2pi_walk_order){ .stage = P2PI_WALK_SCREEN }, j);
-    else if (w->valley.best.gain > w->margin) {
+    else if (w->valley.best.gain > w->valley.margin &&
+             (p2pi_valley_walk_has_minimum(&w->valley) || !w->follows_ray)) {
         p2p_vec_copy(w->witness, p2p_view_of(w->valley.point));
         w->is_witness_start = false;
-        restart_at_witness(self, w->valley.best.gain, j);
+        restart_at_witness(self, w->valley.best.gain - w->valley.margin, j);
     } else {
         w->state = RETURNING_TO_POINT;
         request(self, w->tested, (p2pi_walk_order){ 0 }, j);
@@ -250,15 +260,17 @@ take_fan(p2pi_judge *self, p2pi_judgement *j)
     const bool limits_excess = p2pi_check_limits_excess(self);
     walk_search *w = self->walks;
 
-    w->margin = p2pi_walk_margin(sums, self->problem, limits_excess ? 0 : tolerance, size * sqrt(weight));
-    w->margin += limits_excess ? tolerance * weight : 0;
-    w->count = sums->count;
+    const double relative = limits_excess ? 0 : tolerance, absolute = limits_excess ? tolerance * weight : 0;
+
+    w->margin = p2pi_walk_margin(sums, self->problem, relative, size * sqrt(weight)) + absolute;
+    w->valley_margin = p2pi_walk_margin(sums, self->problem, relative, 0) + absolute;
+    w->count = w->follows_ray ? 0 : sums->count;
     w->sections = 0;
     w->value = self->s->evidence.value;
     find_valley(self, size * sqrt(weight));
-    for (uint32_t k = 0; k < sums->count; k++)
+    for (uint32_t k = 0; k < w->count; k++)
         w->walks[k] = (walk_record){ .course = p2pi_walk_course_of(sums, self->s->request.walk, k, w->margin) };
-    w->loss = -sums->totals.start;
+    w->loss = w->follows_ray ? 0 : -sums->totals.start;
     if (!(w->loss > w->margin) && next_walk(w) == w->count && !w->has_valley) {
         pass(self, j);
         return;
@@ -271,10 +283,12 @@ take_fan(p2pi_judge *self, p2pi_judgement *j)
 static void
 take_survey(p2pi_judge *self, p2pi_judgement *j)
 {
+    const double roughness = p2pi_walk_roughness(self->walker->sums);
     walk_search *w = self->walks;
 
     w->state = TESTING;
-    w->margin += p2pi_walk_roughness(self->walker->sums);
+    w->margin += roughness;
+    w->valley_margin += roughness;
     for (size_t k = 0; k < w->count; k++)
         if (w->walks[k].course.course == P2PI_WALK_FALLS && w->walks[k].course.gain <= w->margin)
             w->walks[k].course.course = P2PI_WALK_RISES;
@@ -285,7 +299,7 @@ take_survey(p2pi_judge *self, p2pi_judgement *j)
     p2pi_walker_place_start(self->walker);
     p2p_vec_copy(w->witness, p2p_view_of(self->walker->point));
     w->is_witness_start = true;
-    restart_at_witness(self, w->loss, j);
+    restart_at_witness(self, w->loss - w->margin, j);
 }
 
 static void
@@ -300,7 +314,7 @@ take_section(p2pi_judge *self, p2pi_judgement *j)
         p2pi_walker_place(self->walker, order.walk, order.to);
         p2p_vec_copy(w->witness, p2p_view_of(self->walker->point));
         w->is_witness_start = false;
-        restart_at_witness(self, record->course.gain, j);
+        restart_at_witness(self, record->course.gain - w->margin, j);
         return;
     }
     record->course = p2pi_walk_course_of(self->walker->sums, order, 0, w->margin);
@@ -345,13 +359,24 @@ p2pi_walk_conclude(p2pi_judge *self, p2pi_judgement *j)
 
 /* ---- the start */
 
+static bool
+may_follow_ray(const p2pi_judge *self)
+{
+    const bool is_given_up = self->s->descent.evidence == P2PI_RAY_IS_SHOWN && !self->s->request.is_trial;
+
+    return is_given_up && self->precond.head->has_matrix && isfinite(mean_value(self)) &&
+           self->walks->restarts < RESTARTS_MAX;
+}
+
 static p2pi_walk_stage
 stage_of(const p2pi_judge *self, const p2pi_assessment *a)
 {
     const bool was_accepted = (self->facts.repeats && self->facts.had_converged) || self->meets_tolerance;
 
-    if (!p2pi_meets_goal(a) || !self->facts.includes_enough || was_accepted || !p2pi_check_allows_walks(self))
+    if (!self->facts.includes_enough || was_accepted || !p2pi_check_allows_walks(self))
         return P2PI_NO_WALK;
+    if (!p2pi_meets_goal(a))
+        return may_follow_ray(self) ? P2PI_WALK_SCREEN : P2PI_NO_WALK;
     if (a->found.measure == P2P_MEASURE_GRADIENT_NORM || a->found.measure == P2P_MEASURE_RESIDUAL)
         return P2PI_WALK_FAN;
     return isnan(mean_value(self)) ? P2PI_NO_WALK : P2PI_WALK_SCREEN;
@@ -397,7 +422,8 @@ p2pi_walk_decide(p2pi_judge *self, const p2pi_assessment *a, p2pi_judgement *j)
     }
     P2P_TRY(reserve(self));
     w->waiting = *a;
-    if (has_climbed_from_witness(self)) {
+    w->follows_ray = !p2pi_meets_goal(a);
+    if (!w->follows_ray && has_climbed_from_witness(self)) {
         return_witness(self, has_returned(self) ? P2P_STALLED_BY_GRADIENT : P2P_STALLED_ABOVE_WITNESS, j);
         return P2P_OK;
     }

@@ -4,6 +4,8 @@
  * has confirmed gets a screen, and any other point the whole fan. Sections then measure the noise, look into the edges of plateaus and
  * confirm a witness. Finally, the root follows the flattest direction (valley_walk.h).
  *
+ * A run that is about to be called unbounded follows its valley too, because a very distant minimum looks like a ray.
+ *
  * A witness begins a restart cycle. The run fails, and returns the witness, if its method cannot restart, if it comes
  * to rest above the witness again, or if the restarts do not end. Like an attempt, a test can be abandoned at any time:
  * it is not checkpointed, and a new root tests its own point.

@@ -192,6 +192,24 @@ write_result(const p2pi_judge *self, const p2pi_assessment *a, p2pi_judgement *j
 }
 
 /*
+ * Explain a missed goal by a ray (core/preconditioner/optimality/descent_ray.h), and end the run once the ray is
+ * shown. A run that has just resumed continues, because the ray may stem from older data. In continuous mode, the
+ * data may yet change.
+ */
+static void
+report_ray(const p2pi_judge *self, const p2pi_assessment *a, p2pi_check_result *result)
+{
+    const bool has_missed = result->findings.measure != P2P_MEASURE_NONE && !p2pi_meets_goal(a);
+
+    if (!has_missed || self->facts.repeats || self->values->is_continuous)
+        return;
+    if (self->s->descent.evidence >= P2PI_RAY_IS_LIKELY)
+        result->flags |= P2PI_HAS_RAY;
+    if (self->s->descent.evidence == P2PI_RAY_IS_SHOWN)
+        result->flags |= P2PI_ENDS_RUN;
+}
+
+/*
  * Root only. Write the check's result and the delay before the next check to `j`. No result is written if too few
  * nodes contributed, if a trial point failed, or if the error estimate is still pending.
  *
@@ -228,6 +246,7 @@ p2pi_check_decide(p2pi_judge *self, const p2pi_assessment *a, p2pi_judgement *j)
         discard(self, j);
     else
         write_result(self, a, j);
+    report_ray(self, a, &j->result);
     /* If the solution may be exactly 0, the next check tests that point at once. */
     if (p2pi_check_may_tend_to_zero(self, &j->result.findings))
         j->delay = 0;
