@@ -12,7 +12,7 @@ class Term(NamedTuple):
     """One row of the coefficient table, in the units of the data. Unavailable values are NaN.
 
     `ratio` is the exponential of `estimate`, except in linear regression. `reference` marks the reference level of a
-    categorical column, whose estimate is 0.
+    categorical column, whose estimate is 0. A collinear or separated term has no estimate, which is NaN.
     """
 
     estimate: float

@@ -116,7 +116,7 @@ def test_a_cell_of_9999_does_not_hide_the_error_of_a_logistic_model():
     assert result.verdict.outcome == "not converged"
 
 
-@pytest.mark.filterwarnings("ignore:the fit may not exist")
+@pytest.mark.filterwarnings("ignore:the fit does not exist")
 def test_one_cell_of_9999_gives_a_true_bound():
     X, y = table(True)
     X[np.argmax(y == 0), 0] = 9999

@@ -89,7 +89,7 @@ def test_a_dependent_column_and_separated_levels_leave_the_other_terms_intact():
     limit = fit("csv:skip=months:t.csv")[0]
     write(rows)
     table, log = fit()
-    assert "the fit may not exist" in log
+    assert "the fit does not exist" in log and says(table, "(separation): region=c, region=d")
     assert math.isnan(table["months"].estimate) and says(table, "follow from earlier terms: months")
     for name, term in limit.terms.items():
         assert table[name].estimate == pytest.approx(term.estimate, rel=1e-6), name
@@ -98,8 +98,8 @@ def test_a_dependent_column_and_separated_levels_leave_the_other_terms_intact():
 def test_complete_separation_gets_advice():
     write([{"x": j % 17, "y": int(j % 17 > 5)} for j in range(100)])
     log = fit()[1]
-    assert "the fit may not exist" in log and "lambda=" in log
-    assert "may not exist" not in fit("t.csv --problem logistic:lambda=0.01")[1]
+    assert "the fit does not exist" in log and "lambda=" in log
+    assert "not exist" not in fit("t.csv --problem logistic:lambda=0.01")[1]
 
 
 def write_noise(rows, width):

@@ -100,10 +100,10 @@ def test_a_perfect_fit_of_large_counts_converges():
 
 
 @pytest.mark.parametrize("method", ["auto", "tree-lbfgs"])
-def test_a_fit_that_may_not_exist_warns(method):
+def test_a_fit_that_does_not_exist_warns(method):
     """No patient over 50 has a positive label, so the coefficient of `old` tends to minus infinity."""
     X, y, _ = read()
-    with pytest.warns(RuntimeWarning, match="may not exist.*lambda=0.001"):
+    with pytest.warns(RuntimeWarning, match="does not exist.*lambda=0.001"):
         p2popt.fit(X.assign(old=X.age > 50), y * (X.age <= 50), "logistic", nodes=2, method=method)
 
 

@@ -111,7 +111,7 @@ def test_other_sets_need_unscaled_columns(command, options):
 @pytest.mark.slow
 def test_separable_data_end_promptly(problem, labels, dtype):
     for seed in range(4):
-        with pytest.warns(RuntimeWarning, match="the fit may not exist"):
+        with pytest.warns(RuntimeWarning, match="the fit does not exist"):
             fit = p2popt.fit(X, labels, problem, 4, seed=seed, dtype=dtype, rounds=3000)
         assert fit.verdict.outcome == "stationary"
 

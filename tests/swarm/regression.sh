@@ -64,7 +64,7 @@ category() {
     cmp 0/out/coefficients.csv 2/out/coefficients.csv || return 1
     said 1.out "logistic regression" "odds ratio" || return 1
     ! grep caveat 1.out || return 1
-    ! grep "may not exist" ?.err || return 1
+    ! grep "not exist" ?.err || return 1
     grep "^sex=female  *reference$" 1.out
 }
 check "a column of text has a reference level, and the fit ends" category
@@ -287,14 +287,14 @@ separation() {
     run_nodes
     is $statuses 000 statuses || return 1
     for i in 0 1 2; do
-        said $i.err "the fit may not exist" || return 1
+        said $i.err "not exist" || return 1
     done
 }
 check "all sites warn of a separation" separation --problem logistic
 check "also with gossip" separation --problem logistic --method newton-tracking --topology complete --rounds 200 --tolerance 0
 check "and with counts" separation --problem poisson
 
-warns() { here "$@" && said err "the fit may not exist" && test -s here/model.json; }
+warns() { here "$@" && said err "not exist" && said here/model.json "(separation): marker=c"; }
 check "run warns with any method" warns run --transport sim --method tree-lbfgs
 check "and with a large tolerance" warns run --transport sim --method acold --tolerance 1e-3
 check "and so does reference, which still gives a model" warns reference

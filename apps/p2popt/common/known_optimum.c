@@ -148,7 +148,7 @@ solve(p2p_objective *f)
         return p2p_fail(P2P_ENOMEM, "no memory for an optimum of %zu entries", dim);
     st = local_objective_solve(f, (p2p_solver_config){ 0 }, x, &result);
     /* Separable data have no optimum, and no run comes within a relative distance of the infimum 0. */
-    if (st == P2P_OK && !(result.warning != NULL && result.value < VANISHED_LOSS))
+    if (st == P2P_OK && !(result.value < VANISHED_LOSS && local_objective_warning(f, x) != NULL))
         st = p2p_objective_set_solution(f, x);
     free(x);
     return st;

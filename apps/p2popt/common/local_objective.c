@@ -86,6 +86,14 @@ local_objective_first(const p2p_objective *self)
     return p2p_objective_problems(self, NULL)[0];
 }
 
+const char *
+local_objective_warning(p2p_objective *self, const double *x)
+{
+    const p2p_view point = { x, p2p_objective_dim(self), P2P_F64 };
+
+    return p2p_problem_fit_warning(local_objective_first(self), point, &(p2p_fit_facts){ .objective = self });
+}
+
 bool
 local_objective_is_vi(const p2p_objective *self)
 {

@@ -16,5 +16,7 @@ bool local_objective_is_vi(const p2p_objective *self);
 
 /** As p2p_objective_solve, and shows the progress. Only the limits of the config count. */
 p2p_status local_objective_solve(p2p_objective *self, p2p_solver_config limits, double *x, p2p_solver_result *result);
+/** Returns a static warning if an unpenalised regression has no minimiser, and otherwise NULL. */
+const char *local_objective_warning(p2p_objective *self, const double *x);
 
 #endif

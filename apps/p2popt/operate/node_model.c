@@ -11,7 +11,7 @@
 typedef struct {
     p2p_problem *problem;
     double *x;
-    double *hessian; /* NULL unless the point may be one of many optima */
+    double *hessian; /* NULL unless the point may be one of many optima, or there may be none */
 } solved;
 
 static bool
@@ -28,8 +28,7 @@ open_solved(solved *out, const node_outcome *o)
     if ((out->x = calloc(x.dim, sizeof *out->x)) == NULL)
         return p2p_fail(P2P_ENOMEM, "no memory for the solution");
     p2p_vec_convert((p2p_vec){ out->x, x.dim, P2P_F64 }, x);
-    if (is_stationary(o))
-        out->hessian = p2p_node_hessian(o->node);
+    out->hessian = p2p_node_hessian(o->node);
     return p2p_problem_new_builtin(&out->problem, p2p_swarm_get(o->swarm, "problem"), p2p_node_data(o->node), P2P_F64,
                                    o->last->rank, p2p_swarm_size(o->swarm),
                                    strtoull(p2p_swarm_get(o->swarm, "seed"), NULL, 10));

@@ -355,8 +355,10 @@ solve(solution *s, const solve_request *r)
         print_json(s, r);
     else
         print_text(s, r, r->output != NULL && written == P2P_OK);
-    if (s->found.warning != NULL)
-        terminal_line(stderr, "%s reference: warning: %s", command_program, s->found.warning);
+    const char *warning = local_objective_warning(s->objective, s->x);
+
+    if (warning != NULL)
+        terminal_line(stderr, "%s reference: warning: %s", command_program, warning);
     if (written == P2P_OK && r->limits.tolerance > 0 && !s->found.converged)
         return p2p_fail(P2P_EDIVERGED, "%s is %.3g after %u iterations: the tolerance is %g",
                         has_residual(s) ? "the residual" : "|gradient|", s->found.residual,

@@ -50,12 +50,12 @@ typedef struct {
     const p2p_verdict_record *verdict; /* may be NULL */
     double time; /* continuous mode: Unix time of the convergence check in seconds; otherwise 0 */
     /**
-     * The dim x dim Hessian over all sites, or NULL. It is used to drop collinear terms from an unpenalised
-     * regression.
+     * The dim x dim Hessian over all sites, or NULL. It reveals the collinear and the separated terms of an
+     * unpenalised regression.
      */
     const double *hessian;
-    const p2p_objective *objective; /* supplies that Hessian if all sites' rows are on this machine; may be NULL */
-    int is_stationary;              /* 1 if the outcome of the run is P2P_STATIONARY */
+    p2p_objective *objective; /* supplies that Hessian if all sites' rows are on this machine; may be NULL */
+    int is_stationary;        /* 1 if the outcome of the run is P2P_STATIONARY */
     /** The name of a directed topology whose edges the method used in both directions, or NULL. */
     const char *two_way_topology;
 } p2p_training;

@@ -157,8 +157,9 @@ P2P_API p2p_status p2p_byzantine_nodes(const char *text, size_t nodes, unsigned 
 P2P_API const p2p_data *p2p_node_data(const p2p_node *self);
 
 /**
- * Return a copy of the dim x dim Hessian of f most recently measured by a convergence check, or NULL if none is
- * available. The caller releases it with free().
+ * Return a copy of the dim x dim Hessian of f most recently measured by a convergence check, which the caller
+ * releases with free(). Return NULL unless the run of a built-in problem has ended as stationary, or with an estimate
+ * of its error in x. All nodes then have the same Hessian, if any.
  */
 P2P_API double *p2p_node_hessian(const p2p_node *self);
 

@@ -80,7 +80,6 @@ typedef struct {
     int converged; /* 1 if the tolerance was met or, without one, if config.iterations was not exhausted */
     double value;  /* as from p2p_objective_value; NaN for a VI without a saddle function */
     double residual, gradient_norm; /* |x - prox(x - g)| and |g| */
-    const char *warning; /* static warning if an unpenalised regression may have no minimiser, otherwise NULL */
 } p2p_solver_result;
 
 /**

@@ -4,6 +4,7 @@
 
 #include <p2popt/internal/objective.h>
 #include <p2popt/internal/save.h>
+#include <p2popt/internal/verdict_record.h>
 #include <p2popt/model.h>
 #include <stdio.h>
 
@@ -18,16 +19,22 @@ extern "C" {
  */
 P2P_API int p2p_problem_is_plain_fit(const p2p_problem *problem);
 
+/** What is known about a fit. Each member may be NULL. */
+typedef struct {
+    const p2p_verdict_record *verdict;
+    p2p_objective *objective; /* if the rows of all sites are on this machine */
+    const double *hessian;    /* otherwise, that of p2p_node_hessian */
+} p2p_fit_facts;
+
 /**
- * Test an unpenalised logistic, Poisson or softmax regression for separation on this problem's rows. See FITS THAT DO
- * NOT EXIST in p2popt-regression(7).
+ * Test an unpenalised logistic, Poisson or softmax regression for separation. See FITS THAT DO NOT EXIST in
+ * p2popt-regression(7).
  *
  * @param x the fitted coefficients, with the dimension of the problem.
- * @param residual the gradient tolerance at which the solver stopped, or 0 or NaN if there was none.
- * @return a static warning that the fit may not exist (also if memory for the test runs out), or NULL if there is no
- *     sign of separation or the test does not apply.
+ * @return a static warning that the fit does not or may not exist, or NULL if there is no sign of separation or the
+ *     test does not apply.
  */
-P2P_API const char *p2p_problem_fit_warning(const p2p_problem *problem, p2p_view x, double residual);
+P2P_API const char *p2p_problem_fit_warning(const p2p_problem *problem, p2p_view x, const p2p_fit_facts *facts);
 
 /* ---- the coefficient table */
 

@@ -9,6 +9,7 @@
 #include "tables/model/model_npz.h"
 #include "tables/statistics/dependent_terms.h"
 #include "tables/statistics/families.h"
+#include "tables/statistics/separated_terms.h"
 #include "tables/statistics/term_table.h"
 
 #include <math.h>
@@ -122,14 +123,14 @@ add_dropped(p2p_model *self, const p2p_data *data)
  * A difference between the sites can spoil the estimates, so each warning is a caveat. Returns false without memory.
  */
 static bool
-add_statistics(p2p_model *self, const p2p_problem *problem, const p2p_training *training, const bool *is_dependent)
+add_statistics(p2p_model *self, const p2p_problem *problem, const p2p_training *training, p2pi_missing_terms missing)
 {
     json_t *table;
 
     if (!p2pi_has_coefficient_table(problem))
         return true;
     table = p2pi_term_table_encode(problem, &self->predictor, json_object_get(self->document, "features"), training,
-                                   is_dependent);
+                                   missing);
     return json_object_set_new(self->document, "statistics", table) == 0 &&
            json_array_extend(json_object_get(table, "caveats"), json_object_get(self->document, "warnings")) == 0;
 }
@@ -140,14 +141,16 @@ take_solution(p2p_model *self, const p2p_problem *problem, const double *x, cons
     const bool predicts = problem != NULL && problem->vt != NULL && problem->vt->describe != NULL;
     const p2p_data *data = problem != NULL ? problem->data : NULL;
     p2p_schema schema = data != NULL ? *p2p_data_schema(data) : (p2p_schema){ 0 };
-    bool *is_dependent = NULL;
+    p2pi_missing_terms missing = { 0 };
 
     if (predicts && p2pi_has_coefficient_table(problem)) {
         double *copy = p2pi_arena_array(self->arena, problem->dim, sizeof *copy);
 
-        is_dependent = p2pi_arena_array(self->arena, problem->dim, sizeof *is_dependent);
+        missing.is_separated = p2pi_arena_array(self->arena, problem->dim, sizeof *missing.is_separated);
+        missing.is_dependent = p2pi_arena_array(self->arena, problem->dim, sizeof *missing.is_dependent);
         P2P_TRY(p2pi_arena_status(self->arena));
-        P2P_TRY(p2pi_dependent_terms_remove(problem, training, x, copy, is_dependent));
+        p2pi_separated_terms_find(problem, training, x, missing.is_separated);
+        P2P_TRY(p2pi_dependent_terms_remove(problem, training, x, copy, missing));
         x = copy;
     }
     if (predicts)
@@ -159,7 +162,7 @@ take_solution(p2p_model *self, const p2p_problem *problem, const double *x, cons
     self->document = p2pi_model_encode(&self->predictor, data != NULL ? &schema : NULL,
                                        data != NULL ? data->differences : NULL, training);
     if (self->document == NULL || !add_dropped(self, data) ||
-        (predicts && !add_statistics(self, problem, training, is_dependent)))
+        (predicts && !add_statistics(self, problem, training, missing)))
         return p2p_fail(P2P_ENOMEM, "no memory for the model");
     return predicts ? p2pi_model_decode(self) : P2P_OK;
 }

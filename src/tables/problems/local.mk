@@ -22,7 +22,6 @@ libinternal_la_SOURCES += \
 	%D%/rvfl.c \
 	%D%/saddle.c \
 	%D%/sensing.c \
-	%D%/separation.c \
 	%D%/softmax.c \
 	%D%/tiny_gan.c
 

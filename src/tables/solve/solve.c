@@ -10,7 +10,6 @@
 
 #include <math.h>
 #include <p2popt/internal/objective_details.h>
-#include <p2popt/internal/statistics.h>
 #include <p2popt/unstable/oracle.h>
 
 static p2p_status
@@ -43,8 +42,6 @@ write_result(p2p_objective *self, const p2pi_solver_progress *progress, const do
     P2P_TRY(value_at(&self->mean, x, &result.value));
     P2P_TRY(p2pi_mean_residual(&self->mean, x, &result.residual, self->g, self->work));
     result.gradient_norm = p2p_vec_norm2(view(self->mean.dim, self->g));
-    for (size_t i = 0; i < self->mean.count && result.warning == NULL; i++)
-        result.warning = p2p_problem_fit_warning(self->mean.parts[i], view(self->mean.dim, x), config->tolerance);
     if (config->tolerance > 0)
         result.converged = result.residual <= config->tolerance;
     else

@@ -9,18 +9,21 @@
 
 #include <p2popt/internal/model_details.h>
 
-/** The most terms for which a Hessian is computed from an objective, which costs a gradient for each term. */
-enum { P2PI_CHECKED_TERMS_MAX = 256 };
+/** The terms without an estimate, as flags for the entries of x. */
+typedef struct {
+    bool *is_separated; /* separated_terms.h */
+    bool *is_dependent;
+} p2pi_missing_terms;
 
 /**
  * Find such terms, and add their effects to the earlier ones, as long as the objective stays within the tolerance of
  * its value at x. P2P_ENOMEM.
  *
- * @param training     has the Hessian of all sites, or their objective. Without both, nothing changes.
- * @param reduced      receives x without these terms.
- * @param is_dependent a flag for each entry of x, which the caller has zeroed.
+ * @param training has the Hessian of all sites, or their objective. Without both, nothing changes.
+ * @param reduced  zeros, which receive x without these terms.
+ * @param missing  has the separated terms, which stay, and receives the dependent ones in zeroed flags.
  */
 p2p_status p2pi_dependent_terms_remove(const p2p_problem *problem, const p2p_training *training, const double *x,
-                                       double *reduced, bool *is_dependent);
+                                       double *reduced, p2pi_missing_terms missing);
 
 #endif

@@ -1,6 +1,9 @@
 libinternal_la_SOURCES += \
 	%D%/csv_cell.c \
 	%D%/families.c %D%/families.h \
+	%D%/separated_terms.c %D%/separated_terms.h \
+	%D%/separation.c \
+	%D%/term_factor.c %D%/term_factor.h \
 	%D%/term_text.c
 
 if WITH_FORMATS

@@ -6,6 +6,7 @@
 #include <p2popt/internal/array.h>
 #include <p2popt/internal/data_details.h>
 #include <p2popt/internal/objective_details.h>
+#include <p2popt/internal/statistics.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -196,7 +197,10 @@ START_TEST(separable_data_have_no_minimum)
     ck_ok(p2p_data_from_dense(&data, 4, 1, a, labels));
     ck_ok(p2p_objective_new(&f, "logistic:lambda=0", data, NULL, 1, 1));
     ck_ok(p2p_objective_solve(f, NULL, &x, &result));
-    ck_assert(result.warning != NULL && strstr(result.warning, "the fit may not exist") != NULL);
+    const char *warning = p2p_problem_fit_warning(p2p_objective_problems(f, NULL)[0], (p2p_view){ &x, 1, P2P_F64 },
+                                                  &(p2p_fit_facts){ .objective = f });
+
+    ck_assert(warning != NULL && strstr(warning, "the fit does not exist") != NULL);
     p2p_objective_destroy(&f);
     p2p_data_destroy(&data);
 }

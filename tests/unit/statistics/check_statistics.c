@@ -76,7 +76,9 @@ solve(void)
     const p2p_status st = p2p_objective_solve(objective, NULL, x, &result);
 
     ck_assert(st != P2P_OK || result.converged);
-    warning = result.warning;
+    warning = p2p_problem_fit_warning(p2p_objective_problems(objective, NULL)[0],
+                                      (p2p_view){ x, p2p_objective_dim(objective), P2P_F64 },
+                                      &(p2p_fit_facts){ .objective = objective });
     return st;
 }
 
@@ -147,7 +149,7 @@ START_TEST(the_solver_warns_of_a_separation)
     open_table("logistic", scales[_i % 2]);
     ck_ok(solve());
     ck_assert_ptr_nonnull(warning);
-    ck_assert_ptr_nonnull(strstr(warning, "the fit may not exist"));
+    ck_assert_ptr_nonnull(strstr(warning, "the fit does not exist"));
 }
 END_TEST
 

@@ -448,7 +448,8 @@ choose_precond(p2pi_judge *self, p2pi_demand demand, const p2pi_precond *next, p
         complete_precond(self, next, fit, is_blurred && !is_withheld, e->residual);
     if (next->head->has_matrix) /* only now, because the stopping criterion uses the unrounded factor */
         p2pi_factor_round(next->dim, next->factor);
-    if (e->kind == P2PI_IS_STATIONARY) /* worth the memory only here, where there may be many optima */
+    /* This is worth the memory only if there may be many optima, or none. An underflow can fake a minimum. */
+    if (e->kind == P2PI_IS_STATIONARY || (e->kind == P2PI_IS_MINIMUM && p2pi_problem_is_built_in(self->problem)))
         p2pi_check_save_matrix(self);
     renew(self, next, e->residual);
 }
