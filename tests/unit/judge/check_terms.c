@@ -126,6 +126,16 @@ START_TEST(rounding_leaves_an_entry_at_0)
 }
 END_TEST
 
+/* Only that of a built-in model with a 1-norm has such points, and the state to process their sums. */
+START_TEST(the_final_check_of_a_user_defined_problem_refuses_an_auxiliary_point)
+{
+    const p2pi_point_request request = { .is_auxiliary = true };
+
+    pool_start((pool_setup){ .flags = P2PI_CHECKS_FINAL });
+    ck_assert(!p2pi_terms_allow(pool.judge[0], &request, &(p2pi_terms_layout){ .is_auxiliary = true }));
+}
+END_TEST
+
 Suite *terms_suite(void);
 
 Suite *
@@ -138,5 +148,6 @@ terms_suite(void)
     tcase_add_loop_test(tc, damaged_details_are_rejected, 0, sizeof kinds / sizeof *kinds);
     tcase_add_loop_test(tc, a_damaged_weight_is_rejected, 0, 3);
     tcase_add_test(tc, rounding_leaves_an_entry_at_0);
+    tcase_add_test(tc, the_final_check_of_a_user_defined_problem_refuses_an_auxiliary_point);
     return suite;
 }

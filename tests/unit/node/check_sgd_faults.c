@@ -30,7 +30,7 @@ static char log_text[LOG_SIZE];
 static struct {
     p2p_end end;
     uint32_t round, resumed, model; /* model: a digest */
-    size_t checked;
+    size_t checked, zeros;
     double objective;
     p2p_verdict_record verdict;
 } ends[MANY_NODES];
@@ -45,6 +45,8 @@ on_report(void *user, const p2p_report *r)
     ends[r->rank].round = r->round;
     ends[r->rank].resumed = r->resumed;
     ends[r->rank].model = p2pi_check_digest(r->x);
+    for (size_t k = 0; k < r->x.dim; k++)
+        ends[r->rank].zeros += p2p_vec_get(r->x, k) == 0;
     ends[r->rank].checked = r->included;
     ends[r->rank].objective = p2p_report_has_scores(r) ? r->objective : NAN;
     ends[r->rank].verdict = p2p_report_record(r);
@@ -173,6 +175,20 @@ START_TEST(a_late_failure_makes_the_result_partial)
     run_to(160);
     p2pi_sim_run_kill(run, LAST);
     finish(NODES - 1);
+}
+END_TEST
+
+/* A hop of the final check takes 10 ms, so the failures interrupt different proximal steps (proximal_finish.h). */
+START_TEST(a_failure_during_the_proximal_steps_leaves_one_sparse_model)
+{
+    start_with((const char *const[]){ "topology=ring", "data=sample:heart", "problem=lasso:lambda=0.1", "batch=16",
+                                      "rounds=100", NULL });
+    run_to(100);
+    for (const double until = now() + 0.06 + 0.09 * _i; now() < until;)
+        ck_assert(p2pi_sim_run_step(run));
+    p2pi_sim_run_kill(run, LAST);
+    finish(NODES - 1);
+    ck_assert_uint_gt(ends[0].zeros, 0);
 }
 END_TEST
 
@@ -655,6 +671,7 @@ sgd_faults_suite(void)
     tcase_add_checked_fixture(tc, NULL, clean_up);
     tcase_add_test(tc, the_survivors_of_a_failure_learn_their_own_rows);
     tcase_add_test(tc, a_late_failure_makes_the_result_partial);
+    tcase_add_loop_test(tc, a_failure_during_the_proximal_steps_leaves_one_sparse_model, 0, 4);
     tcase_add_test(tc, a_late_return_makes_the_result_partial);
     tcase_add_test(tc, a_short_absence_costs_little);
     tcase_add_loop_test(tc, a_very_slow_node_holds_no_other_back, 0, 2);
