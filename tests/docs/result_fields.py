@@ -117,8 +117,8 @@ def finish(process):
     return process.communicate(timeout=TIME_LIMIT)[0]
 
 
-def write_table(path, wards=("east", "west")):
-    rows = [f"{40 + i * 7 % 23} years,{wards[i % len(wards)]},{i * 5 % 7 % 2}\n" for i in range(120)]
+def write_table(path, wards=("east", "west"), youngest=40):
+    rows = [f"{youngest + i * 7 % 23} years,{wards[i % len(wards)]},{i * 5 % 7 % 2}\n" for i in range(120)]
     Path(path).write_text("age,ward,ill\n" + "".join(rows))
 
 
@@ -150,7 +150,9 @@ def start_swarm(name, nodes, settings):
     swarm.write_text(swarm.read_text().replace("tcp://127.0.0.1:", f"ipc://{swarm.parent.resolve()}/"))
     for rank in range(nodes):
         Path(name, str(rank)).mkdir()
-        write_table(f"{name}/{rank}/table.csv", ("east", "west", "north") if rank == 0 else ("east", "west"))
+        write_table(
+            f"{name}/{rank}/table.csv", ("east", "west", "north") if rank == 0 else ("east", "west"), 40 + rank
+        )
     return [start_node(name, rank) for rank in range(nodes)]
 
 

@@ -728,21 +728,8 @@ START_TEST(the_last_member_makes_models)
 }
 END_TEST
 
-/* Returns the set of sites that have returned with other data, according to this node. */
-static unsigned
-named_by(size_t observer)
-{
-    const p2pi_differences *all = p2p_node_data(sites.cluster.node[observer])->differences;
-    unsigned ranks = 0;
-
-    for (size_t i = 0; i < all->count; i++)
-        if (all->of[i].kind == P2PI_DIFFERS_RETURN)
-            ranks |= 1u << all->of[i].rank;
-    return ranks;
-}
-
 /* In a run with a round limit, seat 2 gets a new member, and then a founder and a later member change their data. */
-START_TEST(only_the_first_member_of_a_seat_is_named_for_other_data)
+START_TEST(a_seat_takes_other_data_only_from_a_new_member)
 {
     prepare(3, (const char *const[]){ "max-nodes", "5", "rounds", "1000000", "tolerance", "0", NULL });
     sites.skips_solver = true;
@@ -756,13 +743,11 @@ START_TEST(only_the_first_member_of_a_seat_is_named_for_other_data)
         ck_ok(service_run(&sites, 3));
     }
     check_rows(0, 2);
-    ck_assert_uint_eq(named_by(0) | named_by(2), 0);
     for (size_t rank = 1; rank < 4; rank += 2) {
         change_table(rank);
-        ck_ok(service_run(&sites, 3));
+        service_run(&sites, 3);
+        ck_assert_int_eq(p2pi_machine_look(machine_of(rank)).status, P2P_EREFUSED);
     }
-    for (size_t rank = 0; rank < 4; rank++)
-        ck_assert_uint_eq(named_by(rank), SITE_1 | SITE_3);
 }
 END_TEST
 
@@ -968,7 +953,7 @@ main(void)
     tcase_add_loop_test(tc, a_forged_model_ends_with_its_sender, 0, 2);
     tcase_add_test(tc, a_removed_key_ends_the_harm_without_seats);
     tcase_add_test(tc, the_last_member_makes_models);
-    tcase_add_test(tc, only_the_first_member_of_a_seat_is_named_for_other_data);
+    tcase_add_test(tc, a_seat_takes_other_data_only_from_a_new_member);
     tcase_add_loop_test(tc, a_stop_between_two_sessions_reaches_all_nodes, 0, 2);
     tcase_add_test(tc, a_new_session_without_memory_ends_the_node);
     tcase_add_test(tc, a_successor_uses_the_rows_that_were_tested);

@@ -107,8 +107,7 @@ check "other keys, endpoints and timeouts are accepted" new_keys
 changed_at() {
     cp "$1/t.csv" original.csv && edit "$1/t.csv" "$2" && sites 1 || return 1
     for rank in 0 1 2; do
-        said $rank/log "node $1: saved/node-$1.checkpoint: the rows or columns have changed" &&
-            [ ! -e $rank/model.json ] || return 1
+        said $rank/log "node $1: the rows or columns have changed" && [ ! -e $rank/model.json ] || return 1
     done
     cp original.csv "$1/t.csv" && sites 0 && all_have second.json
 }
@@ -122,13 +121,16 @@ is_like_new_run() {
         echo "$(json coefficients <joined.json | json $name) $(model coefficients | json $name)"
     done | awk 'NF != 2 || ($1 - $2) ^ 2 > 1e-8 { print; exit 1 }'
 }
-# lost_at RANK AWK: the site loses its checkpoints and edits its data. The awk program 1 changes nothing.
+# lost_at RANK: the site loses its checkpoints.
 lost_at() {
-    edit "$1/t.csv" "$2" && rm -r "$1/saved" && sites 0 && said 1/log "resuming from round" &&
+    rm -r "$1/saved" && sites 0 && said 1/log "resuming from round" &&
         said "$1/log" "this node has no checkpoint" && is_like_new_run
 }
-check "site 0 has lost its checkpoint of a finished run, and gets the model" lost_at 0 1
-check "a site without a checkpoint may bring other labels" lost_at 2 'NR > 1 { $3 = 1 - $3 } 1'
+check "site 0 has lost its checkpoint of a finished run, and gets the model" lost_at 0
+other_labels() {
+    edit 2/t.csv 'NR > 1 { $3 = 1 - $3 } 1' && rm -r 2/saved && sites 1 && said 0/log "node 2: the rows or columns have changed"
+}
+check "a site without a checkpoint cannot bring other labels either" other_labels
 
 all_rounds() {
     new_sites --rounds 30 --tolerance 0 && mkdir first && for rank in 0 1 2; do cp $rank/model.json first/$rank.json; done

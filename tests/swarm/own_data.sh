@@ -77,7 +77,7 @@ robust_sums() {
 check "with a robust aggregator, all sites get the same means" robust_sums
 misspelt() {
     data=csv:label=germ:mine.csv
-    for i in 0 1 2; do printf 'x,germ\n0.5,none\n2.5,viral\n' >$i/mine.csv; done
+    for i in 0 1 2; do printf 'x,germ\n0.5,none\n2.%s,viral\n' $i >$i/mine.csv; done
     sed -i s/viral/vi-ral/ 2/mine.csv
     swarm own --problem softmax --rounds 2 --tolerance 0 &&
         said 0.err 'the sites have 3 classes: "none", "vi-ral", "viral"' 'column "germ": node 2 has a level that differs'

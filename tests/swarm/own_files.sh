@@ -143,7 +143,7 @@ long_form csv:label=last,na=x,scale=standard:a.csv && node north && node east c.
 check "with the long form too, a bad table stops only its site" refused name.csv "$unfit: bmi"
 
 other_order() {
-    awk -F, '{ print $4 "," $3 "," $2 "," $1 "," (NR == 1 ? "ward" : NR % 3) }' c.csv >order.csv || return 1
+    table 4 | awk -F, '{ print $4 "," $3 "," $2 "," $1 "," (NR == 1 ? "ward" : NR % 3) }' >order.csv || return 1
     node west order.csv
     all_succeed || return 1
     estimate bmi 330 || return 1

@@ -137,12 +137,6 @@ p2pi_differences_explain(const p2pi_differences *self, size_t i, const p2p_schem
             (unsigned)d->rank);
         return true;
     }
-    if (d->kind == P2PI_DIFFERS_RETURN) {
-        p2pi_text_append(text, P2PI_NOTICE_MAX,
-                         "node %u has returned with other data during the run: check that it reads the right file",
-                         (unsigned)d->rank);
-        return true;
-    }
     if (d->kind == P2PI_DIFFERS_PAST && i > 0 && d[-1].column == d->column && d[-1].kind == d->kind)
         return false;
     if (column->name != NULL)

@@ -19,9 +19,9 @@ typedef enum {
     P2PI_DIFFERS_GROUPS,   /* the numbers have different sizes, and no single site stands out. The rank is 0 */
     /* in a robust swarm: at most f sites have other values, or a level, and this is one of them */
     P2PI_DIFFERS_ALONE,
-    P2PI_DIFFERS_COPY,   /* all statistics equal those of a site with a lower rank. The column is 0 */
-    P2PI_DIFFERS_RETURN, /* the site has returned with other data. The column is 0 */
-    P2PI_DIFFERS_PAST,   /* continuous mode: the site's new values differ from the pooled ones of the first start */
+    /* in a robust swarm: all statistics equal those of a site with a lower rank. The column is 0 */
+    P2PI_DIFFERS_COPY,
+    P2PI_DIFFERS_PAST, /* continuous mode: the site's new values differ from the pooled ones of the first start */
     P2PI_DIFFERS_NOT
 } p2pi_difference_kind;
 

@@ -22,6 +22,7 @@ libinternal_la_SOURCES += \
 	%D%/records.h \
 	%D%/reference_levels.c %D%/reference_levels.h \
 	%D%/robust_table.c %D%/robust_table.h \
+	%D%/row_checksum.c %D%/row_checksum.h \
 	%D%/scan.c %D%/scan.h \
 	%D%/schemas.c %D%/schemas.h \
 	%D%/shard_file.c \

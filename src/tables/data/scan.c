@@ -18,31 +18,15 @@
 
 /* The digest detects a wrong copy of a file. It does not resist an attacker. */
 static void
-stir(uint64_t *digest, uint64_t bits)
-{
-    *digest = (*digest ^ bits) * 0x9e3779b97f4a7c15;
-    *digest ^= *digest >> 32;
-}
-
-static void
-stir_number(uint64_t *digest, double x)
-{
-    uint64_t bits;
-
-    memcpy(&bits, &x, sizeof bits);
-    stir(digest, bits);
-}
-
-static void
 stir_row(uint64_t *digest, const p2pi_record *row)
 {
-    stir_number(digest, row->label);
+    p2pi_stir_number(digest, row->label);
     for (size_t i = 0; row->auxiliary != NULL && i < P2PI_AUXILIARIES; i++)
-        stir_number(digest, row->auxiliary[i]);
+        p2pi_stir_number(digest, row->auxiliary[i]);
     for (size_t i = 0; i < row->count; i++)
         if (row->values[i] != 0) {
-            stir(digest, row->columns ? row->columns[i] : i);
-            stir_number(digest, row->values[i]);
+            p2pi_stir(digest, row->columns ? row->columns[i] : i);
+            p2pi_stir_number(digest, row->values[i]);
         }
 }
 
@@ -93,8 +77,10 @@ add_row(void *user, const p2pi_record *row)
     self->labels[j] = row->label;
     add_value(self, 0, row->label);
     self->entries += self->counts[j] = (uint32_t)add_features(self, row);
-    if (!self->table.for_schema) /* only the rows of a training are compared between nodes */
+    if (!self->table.for_schema) { /* only the rows of a training are compared between nodes */
         stir_row(&self->digest, row);
+        p2pi_row_checksum_add(&self->checksum, row);
+    }
     return p2pi_scan_is_table(self) ? P2P_OK : p2pi_column_sums_add(&self->sums, row);
 }
 
@@ -104,6 +90,34 @@ p2pi_scan_read(p2pi_scan *self, p2pi_visit_row *visit, void *user)
     if (p2pi_scan_is_table(self))
         return p2pi_table_read(&self->table, visit, user);
     return self->origin.format->read_rows(&self->origin.input, visit, user);
+}
+
+typedef struct {
+    p2pi_row_checksum checksum;
+    size_t rows;
+} first_rows;
+
+static p2p_status
+add_if_early(void *user, const p2pi_record *row)
+{
+    first_rows *first = user;
+
+    if (first->checksum.rows < first->rows)
+        p2pi_row_checksum_add(&first->checksum, row);
+    return P2P_OK;
+}
+
+p2p_status
+p2pi_scan_checksum(p2pi_scan *self, size_t rows, uint32_t *out)
+{
+    first_rows first = { self->checksum, rows };
+
+    if (rows < self->rows) {
+        P2P_TRY(p2pi_row_checksum_begin(&first.checksum, &self->table, self->arena));
+        P2P_TRY(p2pi_scan_read(self, add_if_early, &first));
+    }
+    *out = p2pi_row_checksum_end(&first.checksum, self->salt);
+    return P2P_OK;
 }
 
 typedef struct {
@@ -149,7 +163,7 @@ tally_levels(p2pi_scan *self, const p2pi_levels *levels, p2pi_column_profile *c)
         values += levels->sorted[k].added;
     for (size_t k = 0; k < levels->count; k++) {
         c->tallies[c->tally_count++] = (p2pi_tally){ levels->sorted[k].word, levels->sorted[k].added, values };
-        stir(&self->digest, levels->sorted[k].number);
+        p2pi_stir(&self->digest, levels->sorted[k].number);
     }
     return p2pi_profile_set_levels(c, self->arena);
 }
@@ -204,7 +218,7 @@ order_sites(p2pi_scan *self)
         place[p2pi_levels_find(levels, self->site_names[i])] = (uint32_t)i;
     for (size_t j = 0; j < self->rows; j++) {
         self->sites[j] = place[self->sites[j]];
-        stir(&self->digest, self->sites[j]);
+        p2pi_stir(&self->digest, self->sites[j]);
     }
     return P2P_OK;
 }
@@ -226,7 +240,7 @@ finish_profile(p2pi_scan *self)
         p2pi_profile_forget_classes(p);
     else if (p->columns[0].level_count == 0)
         p2pi_class_list_add(&p->classes, self->labels, self->rows);
-    stir(&self->digest, p->scale);
+    p2pi_stir(&self->digest, p->scale);
     return self->sites != NULL ? order_sites(self) : P2P_OK;
 }
 
@@ -274,6 +288,7 @@ open_file(p2pi_scan *self, const char *site, const p2p_schema *schema)
     p->count = p2pi_scan_is_table(self) ? self->table.roles.count : 1;
     p->columns = p2pi_arena_array(self->arena, p->count, sizeof *p->columns);
     self->codes = p2pi_arena_array(self->arena, p->count, sizeof *self->codes);
+    P2P_TRY(p2pi_row_checksum_begin(&self->checksum, &self->table, self->arena));
     return p2pi_arena_status(self->arena);
 }
 

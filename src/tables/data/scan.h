@@ -5,6 +5,7 @@
 #include "tables/data/codes.h"
 #include "tables/data/origin.h"
 #include "tables/data/profile.h"
+#include "tables/data/row_checksum.h"
 #include "tables/data/table/table_rows.h"
 
 typedef struct p2pi_scan {
@@ -16,6 +17,8 @@ typedef struct p2pi_scan {
     p2pi_profile profile;
     p2pi_codes *codes; /* of the columns of the profile */
     uint64_t digest;   /* of the rows and of the options that change them. It is independent of the format */
+    p2pi_row_checksum checksum;
+    uint32_t salt; /* of the checksum; the owner of the scan may set it */
     size_t rows, entries;
     p2pi_column_sums sums; /* zeroed for a tabular format */
 
@@ -59,6 +62,9 @@ p2p_text p2pi_scan_rows_of_level(p2pi_scan *self, size_t i, const char *level);
 
 /** Returns class k of the label as text. */
 p2p_text p2pi_scan_class(const p2pi_scan *self, size_t k);
+
+/** Get the checksum of the first rows. Unless these are all, the file is read again. Errors of p2pi_scan_read. */
+p2p_status p2pi_scan_checksum(p2pi_scan *self, size_t rows, uint32_t *out);
 
 /** Visit all rows again. */
 p2p_status p2pi_scan_read(p2pi_scan *self, p2pi_visit_row *visit, void *user);

@@ -13,6 +13,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+/* An input is a profile, followed by the checksum of the rows. */
+enum { CHECKSUM_BYTES = 4 };
+
 typedef struct {
     char s[16];
 } node_name;
@@ -65,7 +68,7 @@ p2pi_robust_columns_bulletin(p2pi_robust_columns *self)
 /* ---- the agreement */
 
 static p2p_status
-begin(p2pi_robust_columns *self, const p2pi_profile *own)
+begin(p2pi_robust_columns *self, const p2pi_profile *own, uint32_t checksum)
 {
     uint8_t *bytes = malloc(self->longest);
     p2pi_writer w;
@@ -75,6 +78,7 @@ begin(p2pi_robust_columns *self, const p2pi_profile *own)
         return p2pi_fail_memory("columns", self->longest);
     w = p2pi_writer_of(bytes, self->longest);
     p2pi_profile_write(&w, own);
+    p2pi_write_uint(&w, checksum, CHECKSUM_BYTES);
     st = w.failed ? p2p_fail(P2P_ENOTSUP, "%zu columns: expected at most %zu bytes of names, levels and sums",
                              own->count, self->longest)
                   : p2pi_byzantine_agreement_begin(self->inputs, bytes, (size_t)(w.at - bytes));
@@ -92,7 +96,20 @@ leave_out(const p2pi_robust_columns *self, p2pi_site_profiles *sites, size_t ran
 }
 
 static p2p_status
-read_profiles(const p2pi_robust_columns *self, p2pi_site_profiles *sites)
+read_input(const p2pi_robust_columns *self, const p2pi_post *input, p2pi_profile *profile, uint32_t *checksum)
+{
+    if (input == NULL)
+        return p2p_fail(P2P_EPROTO, "the nodes did not all receive the same version of its columns");
+    const size_t len = input->len > CHECKSUM_BYTES ? input->len - CHECKSUM_BYTES : 0;
+    p2pi_reader r = p2pi_reader_of(input->bytes + len, input->len - len);
+
+    P2P_TRY(p2pi_profile_read(profile, input->bytes, len, self->arena));
+    *checksum = (uint32_t)p2pi_read_uint(&r, CHECKSUM_BYTES);
+    return P2P_OK;
+}
+
+static p2p_status
+read_profiles(const p2pi_robust_columns *self, p2pi_site_profiles *sites, uint32_t *checksums)
 {
     for (size_t rank = 0; rank < sites->nodes; rank++) {
         const p2pi_post *input = p2pi_byzantine_agreement_get(self->inputs, rank);
@@ -100,9 +117,7 @@ read_profiles(const p2pi_robust_columns *self, p2pi_site_profiles *sites)
         p2p_status st = profile != NULL ? P2P_OK : P2P_ENOMEM;
 
         if (st == P2P_OK) {
-            st = input != NULL
-                     ? p2pi_profile_read(profile, input->bytes, input->len, self->arena)
-                     : p2p_fail(P2P_EPROTO, "the nodes did not all receive the same version of its columns");
+            st = read_input(self, input, profile, &checksums[rank]);
             sites->of[rank] = profile;
         }
         if (st == P2P_ENOMEM)
@@ -122,7 +137,7 @@ pool_profiles(p2pi_robust_columns *self, p2pi_robust_result *out)
     p2pi_profile *result = p2pi_arena_take(self->arena, sizeof *result);
     const p2pi_profile *usual;
 
-    if (sites.of == NULL || result == NULL || read_profiles(self, &sites) != P2P_OK)
+    if (sites.of == NULL || result == NULL || read_profiles(self, &sites, out->checksums) != P2P_OK)
         return P2P_ENOMEM;
     usual = p2pi_profiles_usual(&sites);
     for (size_t rank = 0; rank < nodes; rank++) {
@@ -132,6 +147,8 @@ pool_profiles(p2pi_robust_columns *self, p2pi_robust_result *out)
         out->rows[rank] = 0;
         if (sites.of[rank] != NULL)
             out->rows[rank] = sites.of[rank]->rows < UINT32_MAX ? (size_t)sites.of[rank]->rows : UINT32_MAX;
+        else
+            out->checksums[rank] = 0;
     }
     P2P_TRY(p2pi_profiles_confirm(result, &sites, usual, self->arena));
     p2pi_profiles_compare(out->differences, &sites, usual, self->arena);
@@ -147,7 +164,7 @@ p2pi_robust_columns_advance(p2pi_robust_columns *self, const p2pi_profile *own, 
 
     out->profile = NULL;
     if (!p2pi_byzantine_agreement_has_begun(self->inputs))
-        P2P_TRY(begin(self, own));
+        P2P_TRY(begin(self, own, out->checksums[self->node->rank]));
     P2P_TRY(p2pi_byzantine_agreement_advance(self->inputs, &done));
     if (!done)
         return P2P_OK;

@@ -25,6 +25,7 @@ p2pi_bulletin *p2pi_robust_columns_bulletin(p2pi_robust_columns *self);
 typedef struct {
     const p2pi_profile *profile; /* NULL: the agreement goes on */
     size_t *rows;                /* gets the number that each node has stated, or 0 */
+    uint32_t *checksums;         /* likewise for the checksums of their rows. It must hold this node's */
     p2pi_differences *differences;
 } p2pi_robust_result;
 

@@ -238,16 +238,18 @@ START_TEST(fresh_sites_pool_their_columns_in_one_trip)
 }
 END_TEST
 
-/* Site 2, at the end of a path, begins with three rows and restarts with one and then with two. */
-START_TEST(all_sites_learn_the_rows_of_a_new_table)
+/* Site 2, at the end of a path, begins with two rows and appends one before each of two restarts. The second file has another layout too. */
+START_TEST(all_sites_learn_of_appended_rows)
 {
-    static const char *const edited[] = { "kind,time,town,dose\noak,1,Ulm,2\n",
-                                          "kind,time,town,dose\noak,1,Ulm,2\nash,2,Ulm,1\n" };
+    static const char *const edited[] = {
+        "kind,time,town,dose\noak,2,Ulm,3\noak,1,Ulm,1\nash,1,Hof,2\n",
+        "dose;kind;time;town\n3,0;oak;2;Ulm\n1;oak;1;Ulm\n2;ash;1;Hof\n1;ash;2;Ulm\n"
+    };
 
     describe_sites("topology=path", "standard");
     write_text("0.csv", "kind,time,town,dose\noak,1,Ulm,2\nash,4,Hof,1\n");
     write_text("1.csv", "kind,time,town,dose\noak,3,Ulm,1\nash,2,Hof,2\n");
-    write_text("2.csv", "kind,time,town,dose\noak,2,Ulm,3\nash,1,Hof,1\noak,4,Hof,2\n");
+    write_text("2.csv", "kind,time,town,dose\noak,2,Ulm,3\noak,1,Ulm,1\n");
     start_all();
     run_to(20);
     for (uint32_t k = 0; k < 2; k++) {
@@ -256,7 +258,7 @@ START_TEST(all_sites_learn_the_rows_of_a_new_table)
         start_ranks(2, 2);
         run_to(100 * (k + 1));
         for (int i = 0; i < OFFICE_NODES; i++)
-            ck_assert_uint_eq(p2p_data_schema(p2pi_machine_data(office.machine[i]))->site_rows[2], k + 1);
+            ck_assert_uint_eq(p2p_data_schema(p2pi_machine_data(office.machine[i]))->site_rows[2], k + 3);
     }
 }
 END_TEST
@@ -300,19 +302,81 @@ restart_with_doses(uint32_t rank, double scale, const char *tail)
     run_to(round + 30);
 }
 
-/* The number of rows stays the same, so only the digest shows the change. Site 0 is no neighbour of site 2. */
-START_TEST(a_site_that_returns_with_other_data_is_named)
+#define HEAD "kind,town,dose\n"
+
+static const struct {
+    const char *first, *later;
+} changes[] = {
+    { HEAD "oak,Ulm,1\nash,Hof,2\n", HEAD "oak,Ulm,1\nash,Hof,2.5\n" },
+    { HEAD "oak,Ulm,1\nash,Hof,2\n", HEAD "oak,Ulm,1\n" },
+    { HEAD "oak,Ulm,1\nash,Hof,2\n", HEAD "oak,Ulm,1\nash,Hof,3\nash,Hof,2\n" },
+    /* These two keep the statistics of every column. */
+    { HEAD "oak,Ulm,1\nash,Hof,2\n", HEAD "oak,Hof,1\nash,Ulm,2\n" },
+    { HEAD "oak,Ulm,1\nash,Hof,2\n", HEAD "oak,Ulm,2\nash,Hof,1\n" },
+};
+
+/* Site 2 is refused, the others go on, and it can still return with its first file. */
+START_TEST(a_site_cannot_return_with_other_rows)
 {
     describe_sites("topology=path", "standard");
-    for (int rank = 0; rank < OFFICE_NODES; rank++)
-        write_doses(rank, 1, "");
+    write_text("0.csv", HEAD "oak,Ulm,4\nash,Hof,3\n");
+    write_text("1.csv", HEAD "ash,Ulm,2\noak,Hof,5\n");
+    write_text("2.csv", changes[_i].first);
     start_all();
     run_to(20);
-    restart_with_doses(2, 1, "");
-    ck_assert(!has_warning(0, ""));
-    restart_with_doses(2, 1.1, "");
-    for (uint32_t rank = 0; rank < OFFICE_NODES; rank++)
-        ck_assert(has_warning(rank, "node 2 has returned with other data"));
+    for (uint32_t k = 0; k < 2; k++) {
+        office_kill(&office, 2);
+        write_text("2.csv", k == 0 ? changes[_i].later : changes[_i].first);
+        start_ranks(2, 2);
+        run_to(100 * (k + 1));
+        if (k == 0)
+            check_failure(2, "have changed since it took part in this run with 2 rows");
+    }
+    for (int i = 0; i < OFFICE_NODES; i++)
+        ck_assert_int_eq(p2pi_machine_look(office.machine[i]).end, P2P_END_NONE);
+}
+END_TEST
+
+/*
+ * Site 2 has the rows of site 1 in another layout. In case 2 it starts late, and so fails alone. In case 3, each
+ * site adds a column with its name.
+ */
+START_TEST(two_sites_cannot_read_one_file)
+{
+    const bool is_late = _i == 2;
+
+    describe_sites(_i == 0 ? "topology=complete" : "topology=path", "standard");
+    office.has_sites = true;
+    office.limits = "none";
+    write_text("2.csv", "kind,time,town,dose\nfir,1000000007.5,Bonn,\nfir,1000000003,Ulm,\n");
+    for (int i = 0; i < OFFICE_NODES && is_late; i++)
+        swarms[i]->values.min_nodes = 2;
+    for (int i = 0; i < OFFICE_NODES && _i == 3; i++)
+        sprintf(swarms[i]->values.data.s, "csv:" OPTIONS "standard,site=auto:%d.csv", i);
+    start_ranks(0, 1);
+    if (is_late)
+        run_to(20);
+    start_ranks(2, 2);
+    run_to_end();
+    for (uint32_t rank = is_late ? 2 : 0; rank < OFFICE_NODES; rank++)
+        check_failure(rank, "nodes 1 and 2 have identical rows");
+    ck_assert_uint_eq(p2pi_machine_look(office.machine[0]).round, is_late ? 1000 : 0);
+}
+END_TEST
+
+/* The sites of a designed experiment have the same doses and, here, equally many rows of each class. */
+START_TEST(equal_statistics_are_no_copy)
+{
+    describe_sites("topology=complete", "standard");
+    office.has_sites = true;
+    office.limits = "none";
+    write_text("0.csv", HEAD "oak,Ulm,1\nash,Hof,2\nash,Ulm,3\n");
+    write_text("1.csv", HEAD "ash,Ulm,1\noak,Hof,2\nash,Ulm,3\n");
+    write_text("2.csv", HEAD "ash,Ulm,1\nash,Hof,2\noak,Ulm,3\n");
+    start_all();
+    run_to(20);
+    ck_assert_uint_ge(p2pi_machine_look(office.machine[0]).round, 20);
+    ck_assert(!has_warning(0, "identical"));
 }
 END_TEST
 
@@ -612,8 +676,10 @@ column_statistics_suite(void)
     tcase_add_loop_test(tc, sites_reach_the_pooled_model, 0, 6);
     tcase_add_test(tc, fresh_sites_pool_their_columns_in_one_trip);
     tcase_add_loop_test(tc, a_site_restarts, 0, 21);
-    tcase_add_test(tc, all_sites_learn_the_rows_of_a_new_table);
-    tcase_add_test(tc, a_site_that_returns_with_other_data_is_named);
+    tcase_add_test(tc, all_sites_learn_of_appended_rows);
+    tcase_add_loop_test(tc, a_site_cannot_return_with_other_rows, 0, COUNT(changes));
+    tcase_add_loop_test(tc, two_sites_cannot_read_one_file, 0, 4);
+    tcase_add_test(tc, equal_statistics_are_no_copy);
     tcase_add_test(tc, a_common_change_blames_no_site);
     tcase_add_test(tc, a_latecomer_takes_the_scaling_of_the_swarm);
     tcase_add_test(tc, a_latecomer_cannot_add_a_level);

@@ -188,9 +188,11 @@ office_start(post_office *self, uint32_t rank)
                                .user = self->user,
                                .data = &self->tables[rank],
                                .identity = self->identities != NULL ? &self->identities[rank] : NULL };
-    p2p_status st = p2pi_machine_new(
-        &self->machine[rank], &config,
-        (p2pi_machine_setup){ .session = ++self->session[rank], .pool = self->pool, .details.on_ask = self->on_ask });
+    p2p_status st = p2pi_machine_new(&self->machine[rank], &config,
+                                     (p2pi_machine_setup){ .session = ++self->session[rank],
+                                                           .pool = self->pool,
+                                                           .is_site = self->has_sites,
+                                                           .details.on_ask = self->on_ask });
 
     if (st != P2P_OK)
         return st;

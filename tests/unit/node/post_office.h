@@ -28,6 +28,7 @@ typedef struct post_office {
     void *user;
     const p2p_identity *identities;           /* by rank; NULL: the nodes have no keys */
     const char *limits;                       /* privacy limits of the nodes that start next, such as "rows=1" */
+    bool has_sites;                           /* the nodes count as separate sites, as if they had sockets */
     p2p_data_config tables[OFFICE_NODES_MAX]; /* with the limits at the start of each node */
     p2pi_pool *pool;
     p2pi_machine *machine[OFFICE_NODES_MAX]; /* NULL: it does not run */
