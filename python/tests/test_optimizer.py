@@ -488,20 +488,22 @@ def test_a_robust_swarm_starts_with_common_buffers():
 
 
 @pytest.mark.parametrize("values", [[1, 2, 3, 4], [1, 1, 1, 4]])
-def test_a_robust_swarm_warns_of_frozen_parameters_that_stay_different(values):
-    """If a majority has the same value, all adopt it. Otherwise each node keeps its own, and warns."""
+def test_a_robust_swarm_refuses_frozen_parameters_that_stay_different(values):
+    """If a majority has the same value, all adopt it. Otherwise the nodes would train different models."""
 
     def node(swarm):
-        model, warnings = network(), logging.handlers.BufferingHandler(100)
+        model = network()
         model.frozen = nn.Parameter(torch.tensor(float(values[swarm.rank])), requires_grad=False)
-        logging.getLogger("p2popt").addHandler(warnings)
         optimizer = Optimizer(momentum(model), model, swarm)
-        optimizer.connect()
+        try:
+            optimizer.connect()
+        except p2popt.Refused as error:
+            return "frozen parameters" in str(error) and "refused"
         optimizer.mean(0)
         optimizer.leave()
-        return model.frozen.item(), any("frozen parameters" in record.getMessage() for record in warnings.buffer)
+        return model.frozen.item()
 
-    expected = [(1, False)] * 4 if values[1] == 1 else [(value, True) for value in values]
+    expected = [1 if values[1] == 1 else "refused"] * 4
     assert run(node, exact_swarm(4, method="dqsgd", aggregator="median")) == expected
 
 

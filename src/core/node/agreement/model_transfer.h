@@ -58,6 +58,8 @@ p2pi_change p2pi_model_transfer_take(p2pi_model_transfer *self, p2pi_node_messag
  * waiting.
  */
 bool p2pi_model_transfer_choose(p2pi_model_transfer *self);
+/** After that choice: P2P_EREFUSED if the kept data should be common to all nodes, but this node is left with its own. */
+p2p_status p2pi_model_transfer_check(const p2pi_model_transfer *self);
 /**
  * Returns the chosen model, or the local x_0 if none was chosen or `own` is set. A NULL data pointer stands for the
  * problem's own initial point.
