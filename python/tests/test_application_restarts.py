@@ -16,9 +16,9 @@ def simulate(**settings):
     return p2popt.simulate(NODES, latency=0.02, compute=0.02, tolerance="auto", **settings)
 
 
-def life(simulation, swarm, seconds=np.inf, shift=0):
+def life(simulation, swarm, seconds=np.inf, shift=0, start=0.0):
     """Run a node, and return its verdict and its model. Return None if it is suspended after these seconds."""
-    x, g, until = np.zeros(DIM), np.zeros(DIM), simulation.seconds + seconds
+    x, g, until = np.full(DIM, start), np.zeros(DIM), simulation.seconds + seconds
     rows, labels = ROWS[swarm.rank], LABELS[swarm.rank] + shift
     with p2popt.Node(swarm, x, g) as node:
         while node.next():
@@ -58,8 +58,9 @@ def test_applications_that_keep_restarting_get_a_verdict(victims, topology):
 def test_an_application_that_returns_after_the_verdict(settings, shift):
     """Node 3 is suspended just before the end, whose time a first run measures, and returns 20 s later.
 
-    It gets the model and the verdict only if its data have not changed, that is, if `shift` is 0. The default
-    method waits for every node until its last trip, which on a ring takes several rounds.
+    It gets the model and the verdict only if its data have not changed, that is, if `shift` is 0. It returns with
+    another initial point, so only its gradient at the result can show that. The default method waits for every
+    node until its last trip, which on a ring takes several rounds.
     """
     simulation = simulate(**settings)
     simulation.run(lambda swarm, rank: life(simulation, swarm))
@@ -70,10 +71,54 @@ def test_an_application_that_returns_after_the_verdict(settings, shift):
             return life(simulation, swarm)
         assert life(simulation, swarm, last_rounds) is None
         simulation.sleep(20)
-        return life(simulation, swarm, shift=shift)
+        return life(simulation, swarm, shift=shift, start=1.0)
 
     results = simulation.run(work)
     assert simulation.seconds < 60
     if shift:
         assert results.pop(3)[0].outcome == "not converged"
     assert_solved(results)
+
+
+@pytest.mark.parametrize("settings", [{}, dict(method="acold", topology="ring")])
+def test_a_process_with_other_data_does_not_join(settings):
+    """Node 3 returns with labels that are 1 % larger. The others keep waiting, and it then brings the right ones."""
+    simulation = simulate(**settings)
+
+    def work(swarm, rank):
+        if rank == 3:
+            assert life(simulation, swarm, 0.3) is None
+            with pytest.raises(p2popt.Refused, match="its gradient at the initial point has changed"):
+                life(simulation, swarm, shift=0.01 * LABELS[3])
+            simulation.sleep(5)
+        return life(simulation, swarm)
+
+    assert_solved(simulation.run(work))
+
+
+@pytest.mark.parametrize("has_other_data", [False, True])
+def test_minimize_rejoins_unless_its_data_have_changed(has_other_data):
+    """Each restart sums the rows in another order, which changes the rounding errors of the gradient."""
+    simulation = simulate(topology="complete")
+
+    def fit(swarm, order, shift=0, calls=10**9):
+        rows, labels, left = ROWS[swarm.rank][order], LABELS[swarm.rank][order] + shift, iter(range(calls))
+
+        def gradient(x):
+            if next(left, None) is None:
+                raise InterruptedError
+            return rows.T @ (rows @ x - labels) / len(rows)
+
+        result = p2popt.minimize(None, np.zeros(DIM), jac=gradient, swarm=swarm)
+        return result.verdict, result.x
+
+    def work(swarm, rank):
+        if rank == 3:
+            with pytest.raises(InterruptedError):
+                fit(swarm, np.arange(20), calls=5)
+        if rank == 3 and has_other_data:
+            with pytest.raises(p2popt.Refused, match="same data"):
+                fit(swarm, np.arange(20), shift=1)
+        return fit(swarm, np.arange(20)[::-1])
+
+    assert_solved(simulation.run(work))

@@ -268,7 +268,8 @@ def test_a_stopped_run_returns_its_best_checked_point(trips):
 def fit_far_from_zero(stops_in=np.inf, restarts_in=np.inf, **settings):
     """Fit a robust loss near 1e5 in single precision, where the descent test accepts large increases.
 
-    Return each node's verdict, result and loss. In round `restarts_in`, node 2 restarts with other data.
+    Return each node's verdict, result and loss. In round `restarts_in`, node 2 restarts with other data,
+    and from another point, so that its first gradient does not show them.
     """
     dim, random = 150, np.random.default_rng(2)
     rows = np.linalg.qr(random.normal(size=(dim, dim)))[0] * np.geomspace(0.1, 10, dim)[:, None]
@@ -276,7 +277,7 @@ def fit_far_from_zero(stops_in=np.inf, restarts_in=np.inf, **settings):
     simulation = simulate(**settings)
 
     def work(swarm, rank, has_restarted=False):
-        x, g = np.full(dim, 1e5, np.float32), np.zeros(dim, np.float32)
+        x, g = np.full(dim, 1e5 + has_restarted, np.float32), np.zeros(dim, np.float32)
         with p2popt.Node(swarm, x, g) as node:
             while node.next():
                 z = rows @ (x - best)

@@ -9,7 +9,7 @@
  *   - Nodes that start together agree on the largest of their numbers. A joining node learns the number from
  *     welcomes.
  *   - A new process has no history. A neighbour that received the final bye of its rank sends it the number in a
- *     refusal.
+ *     refusal. It does the same if the hello declares a *new call*, which continues no earlier one.
  *
  * A final bye announces that no later session of its sender will take part in this run.
  */
@@ -29,6 +29,8 @@ typedef struct p2pi_readmission p2pi_readmission;
 p2pi_readmission *p2pi_readmission_new(p2pi_node_state *node, p2pi_outbox *outbox, uint32_t *finished,
                                        bool overtakes);
 
+/** Keep this node out of any run that begins without it. Call this before the first hello. */
+void p2pi_readmission_declare_new_call(p2pi_readmission *self);
 /** Begin the run with the agreed number. */
 void p2pi_readmission_begin(p2pi_readmission *self, double number);
 /**

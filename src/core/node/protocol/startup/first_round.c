@@ -144,6 +144,8 @@ p2pi_first_round_begin(p2pi_machine *self, bool joining)
         p2pi_stalls_start(self->stalls);
     if (!joining) /* otherwise the iterate is a neighbour's current model, not x_0 */
         p2pi_verdict_start(self);
+    for (size_t i = 0; i < node->near.degree; i++)
+        p2pi_gradient_marks_send(self->gradient_marks, i);
     open_edges(self, joining);
     p2pi_edge_events_update_weights(self);
     p2pi_rounds_provide_buffers(self);
