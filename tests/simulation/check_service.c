@@ -728,9 +728,11 @@ START_TEST(the_last_member_makes_models)
 }
 END_TEST
 
-/* In a run with a round limit, seat 2 gets a new member, and then a founder and a later member change their data. */
+/* In a run with a round limit, seat 2 gets a new member, and then a founder or a later member changes its data. */
 START_TEST(a_seat_takes_other_data_only_from_a_new_member)
 {
+    const size_t changed = _i == 0 ? 1 : 3;
+
     prepare(3, (const char *const[]){ "max-nodes", "5", "rounds", "1000000", "tolerance", "0", NULL });
     sites.skips_solver = true;
     ck_ok(service_start(&sites, ALL));
@@ -743,11 +745,9 @@ START_TEST(a_seat_takes_other_data_only_from_a_new_member)
         ck_ok(service_run(&sites, 3));
     }
     check_rows(0, 2);
-    for (size_t rank = 1; rank < 4; rank += 2) {
-        change_table(rank);
-        service_run(&sites, 3);
-        ck_assert_int_eq(p2pi_machine_look(machine_of(rank)).status, P2P_EREFUSED);
-    }
+    change_table(changed);
+    ck_assert_int_ne(service_run(&sites, 3), P2P_OK);
+    ck_assert_ptr_nonnull(strstr(p2pi_machine_look(machine_of(changed)).message, "have changed since it took part"));
 }
 END_TEST
 
@@ -953,7 +953,7 @@ main(void)
     tcase_add_loop_test(tc, a_forged_model_ends_with_its_sender, 0, 2);
     tcase_add_test(tc, a_removed_key_ends_the_harm_without_seats);
     tcase_add_test(tc, the_last_member_makes_models);
-    tcase_add_test(tc, a_seat_takes_other_data_only_from_a_new_member);
+    tcase_add_loop_test(tc, a_seat_takes_other_data_only_from_a_new_member, 0, 2);
     tcase_add_loop_test(tc, a_stop_between_two_sessions_reaches_all_nodes, 0, 2);
     tcase_add_test(tc, a_new_session_without_memory_ends_the_node);
     tcase_add_test(tc, a_successor_uses_the_rows_that_were_tested);
