@@ -29,9 +29,10 @@ tuned() {
 }
 check "tuning at one site produces a configuration with which all sites find the same model" tuned
 
-# Three copies of a table have the same objective as one.
+# Three copies of a table have the same objective as one. Their rows are in different orders, or they would be refused.
+copy() { mkdir "$1" && { head -n 1 ulm/machines.csv && tail -n +2 ulm/machines.csv | sort -t , -k "$2"; } >"$1/machines.csv"; }
 copies() {
-    cp -R ulm copy1 && cp -R ulm copy2 && train swarm ulm copy1 copy2 &&
+    copy copy1 1 && copy copy2 2 && train swarm ulm copy1 copy2 &&
         (cd ulm && p2popt run --nodes 2 --transport sim $task --output one) || return 1
     echo $(json objective <ulm/one/run.jsonl | tail -n 1) $(json local_objective <ulm/out/node-0.jsonl | tail -n 1) |
         awk '!($1 + 0 > 0) || ($1 - $2) ^ 2 > 1e-12 { print; exit 1 }'
