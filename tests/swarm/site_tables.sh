@@ -63,7 +63,6 @@ warns() { # AWK WARNING
 }
 check "all sites and the model name a column with other spellings" \
     warns 'sex = j % 2 ? "F" : "M"' 'column "sex": node 1 has different levels or codes'
-check "and one with other units" warns 'glucose *= 18' 'column "glucose": node 1 has values of a different magnitude'
 check "and one that a site has not measured" warns 'glucose = ""' 'column "glucose": node 1 has few or no values'
 
 labels() { # AWK WARNING

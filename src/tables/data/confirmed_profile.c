@@ -341,23 +341,71 @@ find_copies(p2pi_differences *out, const p2pi_site_profiles *sites, p2pi_arena *
     }
 }
 
+/* Sets *out to a copy of the profile to which others can be added. Returns false without memory. */
+static bool
+begin_sum(p2pi_profile *out, const p2pi_profile *first, p2pi_arena *arena)
+{
+    *out = *first;
+    if ((out->columns = p2pi_arena_array(arena, out->count, sizeof *out->columns)) == NULL)
+        return false;
+    memcpy(out->columns, first->columns, out->count * sizeof *out->columns);
+    return true;
+}
+
+/* The result has no fit, so that only p2pi_profiles_find_contradiction can blame a site. */
 void
 p2pi_profiles_compare(p2pi_differences *out, const p2pi_site_profiles *sites, const p2pi_profile *usual,
                       p2pi_arena *arena)
 {
-    p2pi_profile sum = *usual;
+    p2pi_profile sum;
 
     find_copies(out, sites, arena);
-    if ((sum.columns = p2pi_arena_array(arena, sum.count, sizeof *sum.columns)) == NULL)
+    if (!begin_sum(&sum, usual, arena))
         return;
-    memcpy(sum.columns, usual->columns, sum.count * sizeof *sum.columns);
     for (size_t rank = 0; rank < sites->nodes; rank++)
         if (sites->of[rank] != NULL && sites->of[rank] != usual &&
             p2pi_profile_sum(&sum, "", sites->of[rank], "", arena) != P2P_OK)
             return;
+    sum.fit = (p2pi_profile_fit){ 0 };
     for (uint32_t rank = 0; rank < sites->nodes; rank++)
         if (sites->of[rank] != NULL && p2pi_site_compare(out, sites->of[rank], rank, &sum, true) != P2P_OK)
             return;
+}
+
+/* Compares a site with every (f + 1)th of the others. The findings refer to the site's own order of columns. */
+static p2p_status
+compare_with_group(p2pi_differences *out, const p2pi_site_profiles *sites, uint32_t rank, size_t group,
+                   p2pi_arena *arena)
+{
+    p2pi_profile sum;
+    size_t others = 0;
+
+    out->count = 0;
+    if (!begin_sum(&sum, sites->of[rank], arena))
+        return P2P_ENOMEM;
+    for (size_t other = 0; other < sites->nodes; other++)
+        if (other != rank && sites->of[other] != NULL && others++ % (sites->f + 1) == group)
+            P2P_TRY(p2pi_profile_sum(&sum, "", sites->of[other], "", arena));
+    return p2pi_site_compare(out, sites->of[rank], rank, &sum, true);
+}
+
+/* One of f + 1 disjoint groups has only honest sites. Test: a_forged_fit_cannot_exclude_an_honest_site. */
+p2p_status
+p2pi_profiles_find_contradiction(p2pi_difference *out, const p2pi_site_profiles *sites, uint32_t rank)
+{
+    p2pi_differences found;
+    p2pi_arena *arena;
+    p2p_status st = P2P_OK;
+    bool contradicts = sites->of[rank] != NULL;
+
+    P2P_TRY(p2pi_arena_new(&arena));
+    for (size_t group = 0; group <= sites->f && contradicts; group++) {
+        st = compare_with_group(&found, sites, rank, group, arena);
+        contradicts = st == P2P_OK && p2pi_differences_contradiction(&found) != NULL;
+    }
+    *out = contradicts ? found.of[0] : (p2pi_difference){ 0, P2PI_DIFFERS_NOT, rank };
+    p2pi_arena_destroy(&arena);
+    return st == P2P_ENOMEM ? st : P2P_OK;
 }
 
 p2p_status

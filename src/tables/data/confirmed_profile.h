@@ -52,6 +52,13 @@ void p2pi_profiles_find_unprotected(p2pi_differences *out, const p2pi_site_profi
 void p2pi_profiles_compare(p2pi_differences *out, const p2pi_site_profiles *sites, const p2pi_profile *usual,
                            p2pi_arena *arena);
 
+/**
+ * Look for a contradiction (contradictions.h) that f Byzantine sites cannot have invented. P2P_ENOMEM.
+ *
+ * @param out its column counts in the profile of that site. The kind is P2PI_DIFFERS_NOT if there is none.
+ */
+p2p_status p2pi_profiles_find_contradiction(p2pi_difference *out, const p2pi_site_profiles *sites, uint32_t rank);
+
 /** As p2pi_profile_covers, but a feature of the site may have further levels. */
 p2p_status p2pi_profile_admits(const p2pi_profile *confirmed, size_t f, const p2pi_profile *site, const char *name);
 

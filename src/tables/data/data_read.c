@@ -221,7 +221,8 @@ read_common(p2p_data **out, p2pi_scan *s, const p2p_shard *swarm, const p2p_shar
     if (s->profile.columns[0].level_count == 0)
         P2P_TRY(p2pi_class_shares_count(*out, s->labels, s->rows));
     (*out)->whole->digest = s->digest;
-    return s->site_count > 1 || unprotected.count > 0 ? p2pi_sites_in_file_compare(s, &unprotected, *out) : P2P_OK;
+    return s->site_count > 1 || unprotected.count > 0 ? p2pi_sites_in_file_compare(s, &unprotected, f > 0, *out)
+                                                      : P2P_OK;
 }
 
 /* ---- the file of one site */

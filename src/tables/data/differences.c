@@ -1,6 +1,7 @@
 /* The list of columns that differ suspiciously between sites (differences.h). */
 #include "tables/data/differences.h"
 
+#include "core/base/fail.h"
 #include "core/base/text.h"
 
 #include <stdbool.h>
@@ -8,9 +9,18 @@
 
 enum { LISTED = 6 }; /* levels in a warning */
 
+static bool
+is_contradiction(const p2pi_difference *d)
+{
+    return d->kind == P2PI_CONTRADICTS_UNITS || d->kind == P2PI_CONTRADICTS_CODES;
+}
+
+/* A full list must not drop a contradiction. */
 static int
 order(const p2pi_difference *a, const p2pi_difference *b)
 {
+    if (is_contradiction(a) != is_contradiction(b))
+        return is_contradiction(a) ? -1 : 1;
     if (a->column != b->column)
         return a->column < b->column ? -1 : 1;
     if (a->kind != b->kind)
@@ -32,6 +42,68 @@ p2pi_differences_add(p2pi_differences *self, p2pi_difference difference)
     memmove(self->of + at + 1, self->of + at, (self->count - at - 1) * sizeof difference);
     self->of[at] = difference;
     return true;
+}
+
+bool
+p2pi_differences_has(const p2pi_differences *self, p2pi_difference difference)
+{
+    for (size_t i = 0; i < self->count; i++)
+        if (order(&self->of[i], &difference) == 0)
+            return true;
+    return false;
+}
+
+/* ---- contradictions */
+
+const p2pi_difference *
+p2pi_differences_contradiction(const p2pi_differences *self)
+{
+    return self != NULL && self->count > 0 && is_contradiction(&self->of[0]) ? &self->of[0] : NULL;
+}
+
+static void
+append_column(char text[P2PI_NOTICE_MAX], const char *name, uint32_t column)
+{
+    if (name != NULL)
+        p2pi_text_append(text, P2PI_NOTICE_MAX, "column \"%.64s\": ", name);
+    else if (column > 0)
+        p2pi_text_append(text, P2PI_NOTICE_MAX, "feature %u: ", (unsigned)column);
+    else
+        p2pi_text_append(text, P2PI_NOTICE_MAX, "the label: ");
+}
+
+p2p_status
+p2pi_contradiction_refuse(const p2pi_difference *contradiction, const char *column, const char *site)
+{
+    char text[P2PI_NOTICE_MAX] = "";
+
+    append_column(text, column, contradiction->column);
+    p2pi_text_append(text, sizeof text, "node %u", (unsigned)contradiction->rank);
+    if (site != NULL)
+        p2pi_text_append(text, sizeof text, " (%.64s)", site);
+    return p2p_fail(
+        P2P_EREFUSED,
+        "%s fits the other sites only %s: correct its data, or confirm a real difference with the data "
+        "option differs=%.64s",
+        text, contradiction->kind == P2PI_CONTRADICTS_CODES ? "with its codes swapped" : "in other units or codes",
+        column != NULL ? column : "COLUMN");
+}
+
+static const p2p_column *
+column_of(const p2pi_difference *d, const p2p_schema *schema)
+{
+    return d->column > 0 ? &schema->columns[d->column - 1] : &schema->label;
+}
+
+p2p_status
+p2pi_differences_refuse(const p2pi_differences *self, const p2p_schema *schema)
+{
+    const p2pi_difference *d = p2pi_differences_contradiction(self);
+
+    if (d == NULL)
+        return P2P_OK;
+    return p2pi_contradiction_refuse(d, column_of(d, schema)->name,
+                                     schema->site_names != NULL ? schema->site_names[d->rank] : NULL);
 }
 
 /* ---- bytes */
@@ -121,11 +193,14 @@ p2pi_differences_explain(const p2pi_differences *self, size_t i, const p2p_schem
             "the magnitude of the values differs between sites: check the units and the codes for missing values",
         [P2PI_DIFFERS_ALONE] = "has values that too few other sites have, so their coefficient is not protected: an "
                                "attacker can set it",
+        [P2PI_DIFFERS_EXCLUDED] = "fits the other sites only in other units or codes, so it counts as a faulty site",
     };
     const p2pi_difference *d = &self->of[i];
-    const p2p_column *column = d->column > 0 ? &schema->columns[d->column - 1] : &schema->label;
+    const p2p_column *column = column_of(d, schema);
 
     text[0] = '\0';
+    if (is_contradiction(d))
+        return false;
     if (d->kind == P2PI_DIFFERS_GROUPS && i > 0 && d[-1].column == d->column && d[-1].kind != P2PI_DIFFERS_EMPTY)
         return false;
     if (d->kind == P2PI_DIFFERS_CONSTANT && is_unprotected(self, d->column))
@@ -139,12 +214,7 @@ p2pi_differences_explain(const p2pi_differences *self, size_t i, const p2p_schem
     }
     if (d->kind == P2PI_DIFFERS_PAST && i > 0 && d[-1].column == d->column && d[-1].kind == d->kind)
         return false;
-    if (column->name != NULL)
-        p2pi_text_append(text, P2PI_NOTICE_MAX, "column \"%.64s\": ", column->name);
-    else if (d->column > 0)
-        p2pi_text_append(text, P2PI_NOTICE_MAX, "feature %u: ", (unsigned)d->column);
-    else
-        p2pi_text_append(text, P2PI_NOTICE_MAX, "the label: ");
+    append_column(text, column->name, d->column);
     if (d->kind == P2PI_DIFFERS_PAST) {
         list_changed_sites(d, self->of + self->count, schema->site_count, text);
         return true;

@@ -4,6 +4,7 @@ libinternal_la_SOURCES += \
 	%D%/codes.c %D%/codes.h \
 	%D%/column_sizes.c %D%/column_sizes.h \
 	%D%/confirmed_profile.c %D%/confirmed_profile.h \
+	%D%/contradictions.c %D%/contradictions.h \
 	%D%/data_read.c %D%/data_read.h \
 	%D%/data_summary.c %D%/data_summary.h \
 	%D%/dataset.c %D%/dataset.h \
@@ -28,6 +29,7 @@ libinternal_la_SOURCES += \
 	%D%/shard_file.c \
 	%D%/site_options.c %D%/site_options.h \
 	%D%/site_comparison.c %D%/site_comparison.h \
+	%D%/site_fit.c %D%/site_fit.h \
 	%D%/sites_in_file.c %D%/sites_in_file.h \
 	%D%/split.c \
 	%D%/formats/byte_stream.h \

@@ -76,6 +76,14 @@ p2pi_profile_forget_classes(p2pi_profile *self)
 }
 
 void
+p2pi_profile_forget_fit(p2pi_profile *self)
+{
+    self->fit = (p2pi_profile_fit){ 0 };
+    for (size_t i = 0; i < self->count; i++)
+        self->columns[i].fit = (p2pi_column_fit){ 0 };
+}
+
+void
 p2pi_profile_forget_rare_codes(p2pi_profile *self, size_t least)
 {
     for (p2pi_column_profile *c = self->columns; c < self->columns + self->count; c++) {

@@ -10,6 +10,7 @@
 #include "tables/data/column_sizes.h"
 
 #include <p2popt/schema.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 /** A level or a code with fewer rows can identify a person. DataSHIELD and vantage6 have the same limit. */
@@ -25,6 +26,24 @@ typedef struct {
 /** For qsort and bsearch: by strcmp of the words. */
 int p2pi_tally_order(const void *a, const void *b);
 
+/** A column's part in the regressions of the sites (site_fit.h). The numbers are sums over the sites. */
+typedef struct {
+    bool is_confirmed; /* a site has named it in the data option differs */
+    double magnitudes; /* count * (mean of sqrt |number|)^2, a measure of size that resists outliers */
+    double weight;     /* the squares of the column that the other columns do not explain; 0: there is no slope */
+    double slopes, squares; /* weight * slope, and weight * slope^2 */
+} p2pi_column_fit;
+
+/** The rest of these regressions. The numbers are sums over the sites that have slopes. */
+typedef struct {
+    bool is_known;           /* false: all members are 0, also in the columns */
+    bool has_measured_label; /* the labels are neither counts nor classes */
+    bool has_own_level;      /* site effects, offsets, trials or weights make the mean labels incomparable */
+    double sites;
+    double freedom, residuals; /* residual degrees of freedom and sum of squares */
+    double label_squares;      /* around the mean of each site */
+} p2pi_profile_fit;
+
 /** A column without any value has no type. */
 typedef struct {
     const char *name; /* NULL if the file has no header */
@@ -39,6 +58,7 @@ typedef struct {
     double low, high;
     size_t tally_count;
     p2pi_tally *tallies; /* ascending. In a column of text, tally k belongs to level k */
+    p2pi_column_fit fit;
 } p2pi_column_profile;
 
 typedef struct {
@@ -53,6 +73,7 @@ typedef struct {
     p2p_scale scale;
     p2p_missing missing;
     uint32_t options; /* p2pi_auxiliary_digest */
+    p2pi_profile_fit fit;
 } p2pi_profile;
 
 /** Add a number (Welford, Technometrics 4, 1962). */
@@ -89,6 +110,8 @@ size_t p2pi_profile_find(const p2pi_profile *self, const char *name, size_t plac
 
 /** Remove the classes and the codes of labels that are numbers. */
 void p2pi_profile_forget_classes(p2pi_profile *self);
+/** Remove the regression. */
+void p2pi_profile_forget_fit(p2pi_profile *self);
 /** Remove the codes of the columns of numbers that have fewer than `least` rows. */
 void p2pi_profile_forget_rare_codes(p2pi_profile *self, size_t least);
 

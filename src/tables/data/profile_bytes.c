@@ -56,6 +56,33 @@ write_sizes(p2pi_writer *w, const p2pi_column_sizes *sizes)
     }
 }
 
+/* A sum may have overflowed. */
+static void
+write_clamped(p2pi_writer *w, double sum)
+{
+    p2pi_write_double(w, fmax(-DBL_MAX, fmin(sum, DBL_MAX)));
+}
+
+static void
+write_fit(p2pi_writer *w, const p2pi_profile *profile)
+{
+    p2pi_write_uint(w, profile->fit.has_measured_label, 1);
+    p2pi_write_uint(w, profile->fit.has_own_level, 1);
+    write_clamped(w, profile->fit.sites);
+    write_clamped(w, profile->fit.freedom);
+    write_clamped(w, profile->fit.residuals);
+    write_clamped(w, profile->fit.label_squares);
+    for (const p2pi_column_profile *c = profile->columns; c < profile->columns + profile->count; c++) {
+        p2pi_write_uint(w, c->fit.is_confirmed, 1);
+        if (c->count == 0)
+            continue;
+        write_clamped(w, c->fit.magnitudes);
+        write_clamped(w, c->fit.weight);
+        write_clamped(w, c->fit.slopes);
+        write_clamped(w, c->fit.squares);
+    }
+}
+
 void
 p2pi_profile_write(p2pi_writer *w, const p2pi_profile *profile)
 {
@@ -74,6 +101,8 @@ p2pi_profile_write(p2pi_writer *w, const p2pi_profile *profile)
     p2pi_write_uint(w, profile->options, 4);
     if (profile->width > 0)
         write_sizes(w, &profile->sizes);
+    else if (profile->fit.is_known)
+        write_fit(w, profile);
 }
 
 /* ---- reading: an invalid value makes the reader fail */
@@ -183,6 +212,36 @@ read_sizes(p2pi_reader *r, p2pi_profile *out, p2pi_arena *arena)
     read_means(r, sizes, arena);
 }
 
+static double
+read_sum(p2pi_reader *r)
+{
+    const double sum = read_finite(r);
+
+    r->failed |= sum < 0;
+    return sum;
+}
+
+static void
+read_fit(p2pi_reader *r, p2pi_profile *out)
+{
+    out->fit.is_known = true;
+    out->fit.has_measured_label = read_count(r, 1, 1) != 0;
+    out->fit.has_own_level = read_count(r, 1, 1) != 0;
+    out->fit.sites = read_sum(r);
+    out->fit.freedom = read_sum(r);
+    out->fit.residuals = read_sum(r);
+    out->fit.label_squares = read_sum(r);
+    for (p2pi_column_profile *c = out->columns; c < out->columns + out->count && !r->failed; c++) {
+        c->fit.is_confirmed = read_count(r, 1, 1) != 0;
+        if (c->count == 0)
+            continue;
+        c->fit.magnitudes = read_sum(r);
+        c->fit.weight = read_sum(r);
+        c->fit.slopes = read_finite(r);
+        c->fit.squares = read_sum(r);
+    }
+}
+
 p2p_status
 p2pi_profile_read(p2pi_profile *out, const uint8_t *bytes, size_t len, p2pi_arena *arena)
 {
@@ -208,6 +267,8 @@ p2pi_profile_read(p2pi_profile *out, const uint8_t *bytes, size_t len, p2pi_aren
     out->options = (uint32_t)p2pi_read_uint(&r, 4);
     if (out->width > 0)
         read_sizes(&r, out, arena);
+    else if (!r.failed && p2pi_reader_left(&r) > 0)
+        read_fit(&r, out);
     if (p2pi_arena_status(arena) == P2P_OK && (r.failed || p2pi_reader_left(&r) > 0))
         return p2p_fail(P2P_EPROTO, "column statistics: invalid at byte %zu of %zu", len - p2pi_reader_left(&r), len);
     return p2pi_arena_status(arena);

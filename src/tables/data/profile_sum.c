@@ -169,6 +169,28 @@ add_tallies(p2pi_column_profile *a, const p2pi_column_profile *b, p2pi_arena *ar
     return is_text ? p2pi_profile_set_levels(a, arena) : P2P_OK;
 }
 
+static void
+add_column_fit(p2pi_column_fit *a, const p2pi_column_fit *b)
+{
+    a->is_confirmed |= b->is_confirmed;
+    a->magnitudes += b->magnitudes;
+    a->weight += b->weight;
+    a->slopes += b->slopes;
+    a->squares += b->squares;
+}
+
+static void
+add_fit(p2pi_profile_fit *a, const p2pi_profile_fit *b)
+{
+    a->is_known |= b->is_known;
+    a->has_measured_label |= b->has_measured_label;
+    a->has_own_level |= b->has_own_level;
+    a->sites += b->sites;
+    a->freedom += b->freedom;
+    a->residuals += b->residuals;
+    a->label_squares += b->label_squares;
+}
+
 static p2p_status
 add_column(p2pi_profile *self, size_t i, const p2pi_column_profile *other, p2pi_arena *arena)
 {
@@ -176,6 +198,7 @@ add_column(p2pi_profile *self, size_t i, const p2pi_column_profile *other, p2pi_
 
     if (other->count > 0)
         add_numbers(c, other);
+    add_column_fit(&c->fit, &other->fit);
     P2P_TRY(add_tallies(c, other, arena));
     if (c->level_count > P2PI_LEVELS_MAX)
         return p2p_fail(P2P_EREFUSED, "%s has %zu levels across all sites: expected at most %d",
@@ -198,6 +221,7 @@ p2pi_profile_sum(p2pi_profile *self, const char *us, const p2pi_profile *other, 
         p2pi_class_list_add(&self->classes, other->classes.values, other->classes.count);
     else
         self->classes.count = 0;
+    add_fit(&self->fit, &other->fit);
     self->incomplete += other->incomplete;
     self->width = other->width > self->width ? other->width : self->width;
     self->rows += other->rows;
@@ -205,6 +229,27 @@ p2pi_profile_sum(p2pi_profile *self, const char *us, const p2pi_profile *other, 
 }
 
 /* ---- a sum and one site */
+
+/* Reverses add_numbers(). */
+void
+p2pi_profile_split_moments(const p2pi_column_profile *own, const p2pi_column_profile *all, p2pi_moments *here,
+                           p2pi_moments *others)
+{
+    const double n = (double)own->count, m = (double)all->count - n;
+
+    *here = *others = (p2pi_moments){ 0 };
+    if (n <= 0 || m <= 0)
+        return;
+    const double spread = sqrt(own->squares / n), mean = all->mean + n / m * (all->mean - own->mean);
+    const double between = n * m / (n + m) * pow(mean - own->mean, 2);
+
+    *here = (p2pi_moments){ .count = n, .mean = own->mean, .within = spread, .total = spread, .spread = spread };
+    *others = (p2pi_moments){ .count = m,
+                              .mean = mean,
+                              .within = sqrt(fmax(all->within - own->squares, 0) / m),
+                              .total = sqrt(fmax(all->squares - own->squares - between, 0) / m),
+                              .spread = (all->spreads - own->spreads) / m };
+}
 
 const char *
 p2pi_profile_new_level(const p2pi_column_profile *sum, const p2pi_column_profile *site)

@@ -25,4 +25,15 @@ const char *p2pi_profile_new_level(const p2pi_column_profile *sum, const p2pi_co
 /** Returns false if the numbers of a site cannot be part of a sum that covers it. */
 bool p2pi_profile_may_contain(const p2pi_profile *sum, const p2pi_profile *site);
 
+/** The numbers of a column at some sites. */
+typedef struct {
+    double count, mean;
+    double within, total; /* standard deviations: around the mean of each site, and around the common mean */
+    double spread;        /* the mean of the sites' standard deviations */
+} p2pi_moments;
+
+/** Separate a site's column from a sum that contains it. Both results are 0 if either side has no numbers. */
+void p2pi_profile_split_moments(const p2pi_column_profile *own, const p2pi_column_profile *all, p2pi_moments *here,
+                                p2pi_moments *others);
+
 #endif

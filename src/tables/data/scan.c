@@ -76,6 +76,7 @@ add_row(void *user, const p2pi_record *row)
     }
     self->labels[j] = row->label;
     add_value(self, 0, row->label);
+    p2pi_site_fit_add(self->fit, row);
     self->entries += self->counts[j] = (uint32_t)add_features(self, row);
     if (!self->table.for_schema) { /* only the rows of a training are compared between nodes */
         stir_row(&self->digest, row);
@@ -235,6 +236,7 @@ finish_profile(p2pi_scan *self)
     for (size_t i = 0; i < p->count; i++)
         if (complete_column(self, i) != P2P_OK)
             return P2P_ENOMEM;
+    p2pi_site_fit_finish(self->fit, p);
     P2P_TRY(p2pi_profile_index_names(p, self->arena));
     if (self->origin.input.param.trials.s[0] != '\0') /* success counts are not classes */
         p2pi_profile_forget_classes(p);
@@ -289,6 +291,8 @@ open_file(p2pi_scan *self, const char *site, const p2p_schema *schema)
     p->columns = p2pi_arena_array(self->arena, p->count, sizeof *p->columns);
     self->codes = p2pi_arena_array(self->arena, p->count, sizeof *self->codes);
     P2P_TRY(p2pi_row_checksum_begin(&self->checksum, &self->table, self->arena));
+    if (self->is_site && p2pi_scan_is_table(self))
+        P2P_TRY(p2pi_site_fit_new(&self->fit, &self->table, self->arena));
     return p2pi_arena_status(self->arena);
 }
 
@@ -360,6 +364,7 @@ scan_file(p2pi_scan **out, const char *path, const char *site, const p2p_schema 
         return p2pi_fail_memory("data", sizeof *self);
     st = p2pi_origin_find(&self->origin, path);
     if (st == P2P_OK && owner != NULL) {
+        self->is_site = true;
         p2pi_origin_name_site(&self->origin, owner->name);
         self->origin.input.columns = owner->columns;
         self->origin.input.may_grow = owner->may_grow;

@@ -6,6 +6,7 @@
 #include "tables/data/origin.h"
 #include "tables/data/profile.h"
 #include "tables/data/row_checksum.h"
+#include "tables/data/site_fit.h"
 #include "tables/data/table/table_rows.h"
 
 typedef struct p2pi_scan {
@@ -18,7 +19,9 @@ typedef struct p2pi_scan {
     p2pi_codes *codes; /* of the columns of the profile */
     uint64_t digest;   /* of the rows and of the options that change them. It is independent of the format */
     p2pi_row_checksum checksum;
-    uint32_t salt; /* of the checksum; the owner of the scan may set it */
+    uint32_t salt;      /* of the checksum; the owner of the scan may set it */
+    bool is_site;       /* the file is a site's own */
+    p2pi_site_fit *fit; /* only of such a file; NULL: none */
     size_t rows, entries;
     p2pi_column_sums sums; /* zeroed for a tabular format */
 

@@ -6,6 +6,7 @@
 #include "tables/data/site_comparison.h"
 
 #include "core/base/crc32.h"
+#include "tables/data/contradictions.h"
 #include "tables/data/profile_sum.h"
 
 #include <math.h>
@@ -30,17 +31,11 @@ static const double common_share = 0.1; /* of the rows */
 enum { CHANCE_EXPONENT = 12 };
 static const double class_gap = 1.0 / 3; /* of the rows. Populations may differ by less. This limit is a choice */
 
-/* The numbers of a column at some sites. */
-typedef struct {
-    double count, mean;
-    double within, total; /* standard deviations: around the mean of each site, and around the common mean */
-} moments;
-
 typedef struct {
     const p2pi_column_profile *own, *all; /* `all` includes `own` */
     double own_rows, other_rows;          /* with and without a value */
     double own_values, other_values;
-    moments here, others;
+    p2pi_moments here, others;
 } comparison;
 
 static const p2pi_tally *
@@ -64,26 +59,6 @@ count_values(const p2pi_column_profile *c)
     for (size_t k = 0; k < c->level_count; k++)
         values += (double)c->tallies[k].rows;
     return values;
-}
-
-/* Finds the moments of the other sites by removing this site from the pooled ones, which reverses add_numbers() in
- * profile_sum.c. */
-static void
-find_moments(comparison *c)
-{
-    const double n = (double)c->own->count, m = (double)c->all->count - n;
-    double mean, spread, between;
-
-    if (n <= 0 || m <= 0)
-        return;
-    spread = sqrt(c->own->squares / n);
-    mean = c->all->mean + n / m * (c->all->mean - c->own->mean);
-    between = n * m / (n + m) * pow(mean - c->own->mean, 2);
-    c->here = (moments){ .count = n, .mean = c->own->mean, .within = spread, .total = spread };
-    c->others = (moments){ .count = m,
-                           .mean = mean,
-                           .within = sqrt(fmax(c->all->within - c->own->squares, 0) / m),
-                           .total = sqrt(fmax(c->all->squares - c->own->squares - between, 0) / m) };
 }
 
 /* ---- levels and codes */
@@ -288,7 +263,7 @@ has_other_frequencies(const comparison *c)
 /* ---- units */
 
 static double
-distance(const moments *a, const moments *b)
+distance(const p2pi_moments *a, const p2pi_moments *b)
 {
     return fabs(a->mean - b->mean) / fmax(a->within, b->within);
 }
@@ -299,7 +274,7 @@ distance(const moments *a, const moments *b)
  * they are, the better the two factors must match.
  */
 static bool
-is_multiple(const moments *large, const moments *small)
+is_multiple(const p2pi_moments *large, const p2pi_moments *small)
 {
     const double of_means = large->mean / small->mean, of_spreads = large->within / small->within;
     const double error =
@@ -329,7 +304,7 @@ is_one_sided(const comparison *c)
 static bool
 has_other_spread(const comparison *c)
 {
-    const moments *a = &c->here, *b = &c->others;
+    const p2pi_moments *a = &c->here, *b = &c->others;
 
     if (c->own->tally_count > 0 || fmin(a->count, b->count) < SPREAD_ROWS || is_one_sided(c))
         return false;
@@ -342,7 +317,7 @@ has_other_spread(const comparison *c)
 static bool
 has_other_units(const comparison *c)
 {
-    const moments *a = &c->here, *b = &c->others;
+    const p2pi_moments *a = &c->here, *b = &c->others;
 
     if (fmin(a->count, b->count) < ROWS_LIKELY || a->count + b->count < SPREAD_ROWS || c->all->within == 0)
         return false;
@@ -351,22 +326,15 @@ has_other_units(const comparison *c)
     return c->own->tally_count == 0 && a->within > 0 && (is_multiple(a, b) || is_multiple(b, a));
 }
 
-/* The mean of the standard deviations of the other sites. */
-static double
-mean_spread(const comparison *c)
-{
-    return (c->all->spreads - c->own->spreads) / c->others.count;
-}
-
 /* Blames this site (UNITS) only if the other sites agree with each other. Otherwise one of them may be the cause, and
  * the finding names no site (GROUPS). */
 static p2pi_difference_kind
 compare_units(const comparison *c)
 {
     if (has_other_units(c))
-        return c->others.total <= TOTAL_SPREAD_MAX * mean_spread(c) ? P2PI_DIFFERS_UNITS : P2PI_DIFFERS_GROUPS;
+        return c->others.total <= TOTAL_SPREAD_MAX * c->others.spread ? P2PI_DIFFERS_UNITS : P2PI_DIFFERS_GROUPS;
     if (has_other_spread(c))
-        return c->others.within <= WITHIN_SPREAD_MAX * mean_spread(c) ? P2PI_DIFFERS_UNITS : P2PI_DIFFERS_GROUPS;
+        return c->others.within <= WITHIN_SPREAD_MAX * c->others.spread ? P2PI_DIFFERS_UNITS : P2PI_DIFFERS_GROUPS;
     return P2PI_DIFFERS_NOT;
 }
 
@@ -377,7 +345,7 @@ compare_column(comparison *c, bool is_label)
 {
     c->own_values = count_values(c->own);
     c->other_values = count_values(c->all) - c->own_values;
-    find_moments(c);
+    p2pi_profile_split_moments(c->own, c->all, &c->here, &c->others);
     if (has_twin(c))
         return P2PI_DIFFERS_CASE;
     if (c->other_values <= 0 || c->other_rows <= 0)
@@ -388,6 +356,8 @@ compare_column(comparison *c, bool is_label)
         return P2PI_DIFFERS_LEVELS;
     if (is_constant(c))
         return P2PI_DIFFERS_CONSTANT;
+    if (c->own->fit.is_confirmed || c->all->fit.is_confirmed)
+        return P2PI_DIFFERS_NOT;
     return is_label && has_other_frequencies(c) ? P2PI_DIFFERS_CLASSES : compare_units(c);
 }
 
@@ -405,6 +375,7 @@ compare_columns(p2pi_differences *out, const p2pi_profile *site, uint32_t rank, 
         if (kind != P2PI_DIFFERS_NOT)
             p2pi_differences_add(out, (p2pi_difference){ (uint32_t)k, kind, kind == P2PI_DIFFERS_GROUPS ? 0 : rank });
     }
+    p2pi_contradictions_find(out, site, rank, sum);
 }
 
 p2p_status

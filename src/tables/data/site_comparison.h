@@ -11,7 +11,7 @@
 #include <stdbool.h>
 
 /**
- * Add at most one difference for each column.
+ * Add at most one suspicious difference for each column, and then the contradictions (contradictions.h).
  *
  * @param sum       covers the site (profile_sum.h).
  * @param contained 0: the rows of the site are not part of the sum.

@@ -17,6 +17,7 @@ typedef struct {
     p2pi_profile *sites;
     p2pi_codes *codes;
     uint64_t **level_rows; /* by the number of a level; NULL: the column has numbers */
+    p2pi_site_fit **fits;  /* of each site; NULL: they are not wanted */
     size_t seen;
 } census;
 
@@ -51,6 +52,8 @@ add_row(void *user, const p2pi_record *row)
     if (j >= s->rows)
         return P2P_OK;
     self->sites[self->owners[j]].rows++;
+    if (self->fits != NULL)
+        p2pi_site_fit_add(self->fits[self->owners[j]], row);
     for (size_t i = 0, at = self->owners[j] * count; i < count; i++, at++) {
         const double value = i == 0 ? row->label : row->values[i - 1];
 
@@ -95,6 +98,18 @@ complete_site(census *self, size_t k)
         else
             P2P_TRY(p2pi_codes_tally(&self->codes[at], c, s->arena));
     }
+    if (self->fits != NULL)
+        p2pi_site_fit_finish(self->fits[k], &self->sites[k]);
+    return P2P_OK;
+}
+
+static p2p_status
+take_census(census *self)
+{
+    P2P_TRY(allocate_census(self));
+    P2P_TRY(p2pi_scan_read(self->scan, add_row, self));
+    for (size_t k = 0; k < self->count; k++)
+        P2P_TRY(complete_site(self, k));
     return P2P_OK;
 }
 
@@ -102,23 +117,25 @@ p2p_status
 p2pi_sites_in_file_profiles(p2pi_profile **out, p2pi_scan *scan, const uint32_t *owners, size_t count)
 {
     census self = { .scan = scan, .owners = owners, .count = count };
-    p2p_status st = allocate_census(&self);
+    const p2p_status st = take_census(&self);
 
-    if (st == P2P_OK)
-        st = p2pi_scan_read(scan, add_row, &self);
-    for (size_t k = 0; k < count && st == P2P_OK; k++)
-        st = complete_site(&self, k);
     *out = self.sites;
     return st;
 }
 
 static p2p_status
-compare_sites_with_pool(p2pi_scan *s, p2pi_differences *out)
+compare_sites_with_pool(p2pi_scan *s, bool fits, p2pi_differences *out)
 {
-    p2pi_profile *sites, sum;
+    census all = { .scan = s, .owners = s->sites, .count = s->site_count };
 
-    P2P_TRY(p2pi_sites_in_file_profiles(&sites, s, s->sites, s->site_count));
-    sum = sites[0];
+    if (fits && (all.fits = p2pi_arena_array(s->arena, all.count, sizeof(p2pi_site_fit *))) == NULL)
+        return P2P_ENOMEM;
+    for (size_t k = 0; fits && k < all.count; k++)
+        P2P_TRY(p2pi_site_fit_new(&all.fits[k], &s->table, s->arena));
+    P2P_TRY(take_census(&all));
+    const p2pi_profile *sites = all.sites;
+    p2pi_profile sum = sites[0];
+
     if ((sum.columns = p2pi_arena_array(s->arena, sum.count, sizeof *sum.columns)) == NULL)
         return P2P_ENOMEM;
     memcpy(sum.columns, sites[0].columns, sum.count * sizeof *sum.columns);
@@ -130,7 +147,7 @@ compare_sites_with_pool(p2pi_scan *s, p2pi_differences *out)
 }
 
 p2p_status
-p2pi_sites_in_file_compare(p2pi_scan *scan, const p2pi_differences *known, p2p_data *data)
+p2pi_sites_in_file_compare(p2pi_scan *scan, const p2pi_differences *known, bool is_robust, p2p_data *data)
 {
     p2pi_differences *found = p2pi_arena_array(data->whole->arena, 1, sizeof *found);
     char text[P2PI_NOTICE_MAX];
@@ -139,7 +156,7 @@ p2pi_sites_in_file_compare(p2pi_scan *scan, const p2pi_differences *known, p2p_d
         return P2P_ENOMEM;
     *found = *known;
     if (scan->site_count > 1)
-        P2P_TRY(compare_sites_with_pool(scan, found));
+        P2P_TRY(compare_sites_with_pool(scan, !is_robust, found));
     data->differences = found;
     for (size_t i = 0; i < found->count; i++)
         if (p2pi_differences_explain(found, i, &data->schema, text))

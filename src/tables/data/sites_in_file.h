@@ -14,8 +14,9 @@ p2p_status p2pi_sites_in_file_profiles(p2pi_profile **out, p2pi_scan *scan, cons
 /**
  * Give the data set of a scan its differences, also as guesses. The file is read again if it has several sites.
  *
- * @param known further differences.
+ * @param known     further differences.
+ * @param is_robust the swarm tolerates faulty sites, so no contradiction is sought that would fail it.
  */
-p2p_status p2pi_sites_in_file_compare(p2pi_scan *scan, const p2pi_differences *known, p2p_data *data);
+p2p_status p2pi_sites_in_file_compare(p2pi_scan *scan, const p2pi_differences *known, bool is_robust, p2p_data *data);
 
 #endif

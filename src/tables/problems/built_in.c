@@ -5,6 +5,7 @@
 #include "core/base/option_value.h"
 #include "core/base/spec.h"
 #include "core/base/spec_reader.h"
+#include "tables/data/differences.h"
 #include "tables/data/table/auxiliary_columns.h"
 
 #include <stdlib.h>
@@ -262,6 +263,8 @@ p2p_problem_new_builtin(p2p_problem **out, const char *spec, const p2p_data *dat
         st = parse(self, spec);
     if (st == P2P_OK)
         st = complete_options(self);
+    if (st == P2P_OK && data != NULL && !(self->vt->traits & P2PI_PROBLEM_VALUES))
+        st = p2pi_differences_refuse(data->differences, &data->schema);
     if (st == P2P_OK) {
         st = open_built_in(self);
         if (st == P2P_OK)

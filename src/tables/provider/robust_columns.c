@@ -128,6 +128,38 @@ read_profiles(const p2pi_robust_columns *self, p2pi_site_profiles *sites, uint32
     return P2P_OK;
 }
 
+/*
+ * Counts the sites with contradictions as faults: they are left out, and each of them fails by itself. If there are
+ * more than f, it is unknown which side is right, and all nodes fail.
+ */
+static p2p_status
+exclude_contradictions(p2pi_robust_columns *self, p2pi_site_profiles *sites, const p2pi_profile *usual,
+                       p2pi_differences *out)
+{
+    p2pi_difference *found = p2pi_arena_array(self->arena, sites->nodes, sizeof *found);
+    size_t count = 0;
+
+    if (found == NULL)
+        return P2P_ENOMEM;
+    for (uint32_t rank = 0; rank < sites->nodes; rank++)
+        P2P_TRY(p2pi_profiles_find_contradiction(&found[rank], sites, rank));
+    for (uint32_t rank = 0; rank < sites->nodes; rank++) {
+        p2pi_difference d = found[rank];
+
+        if (d.kind == P2PI_DIFFERS_NOT)
+            continue;
+        const char *name = sites->of[rank]->columns[d.column].name;
+
+        if (++count > self->f)
+            return p2pi_contradiction_refuse(&d, name, p2p_swarm_node_name(self->node->swarm, rank));
+        d.column = d.column > 0 ? (uint32_t)p2pi_profile_find(usual, name, d.column) : 0;
+        d.kind = rank == self->node->rank ? d.kind : P2PI_DIFFERS_EXCLUDED;
+        p2pi_differences_add(out, d);
+        sites->of[rank] = NULL;
+    }
+    return P2P_OK;
+}
+
 /* Leaves out the sites whose columns differ from the most common ones, and pools the others robustly. */
 static p2p_status
 pool_profiles(p2pi_robust_columns *self, p2pi_robust_result *out)
@@ -140,10 +172,12 @@ pool_profiles(p2pi_robust_columns *self, p2pi_robust_result *out)
     if (sites.of == NULL || result == NULL || read_profiles(self, &sites, out->checksums) != P2P_OK)
         return P2P_ENOMEM;
     usual = p2pi_profiles_usual(&sites);
-    for (size_t rank = 0; rank < nodes; rank++) {
+    for (size_t rank = 0; rank < nodes; rank++)
         if (sites.of[rank] != NULL &&
             p2pi_profile_compare(usual, "the swarm", sites.of[rank], name_of(rank).s) != P2P_OK)
             leave_out(self, &sites, rank);
+    P2P_TRY(exclude_contradictions(self, &sites, usual, out->differences));
+    for (size_t rank = 0; rank < nodes; rank++) {
         out->rows[rank] = 0;
         if (sites.of[rank] != NULL)
             out->rows[rank] = sites.of[rank]->rows < UINT32_MAX ? (size_t)sites.of[rank]->rows : UINT32_MAX;

@@ -8,6 +8,7 @@ check_data_SOURCES = \
 	%D%/check_shard_file.c \
 	%D%/check_shards.c \
 	%D%/check_spreadsheets.c \
+	%D%/check_contradictions.c \
 	%D%/check_site_comparison.c \
 	%D%/check_table_reading.c \
 	%D%/data_entries.h

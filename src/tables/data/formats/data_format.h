@@ -18,7 +18,7 @@ enum { P2PI_GUESSED, P2PI_YES, P2PI_NO }; /* options header and index */
 
 /** Options common to all tabular formats. List items are separated by '/'. */
 typedef struct {
-    p2p_text label, use, skip, text, na, arrays, encoding;
+    p2p_text label, use, skip, text, differs, na, arrays, encoding;
     p2p_text weight, offset, exposure, trials, reference, site;
     int64_t scale, missing, index, delimiter, decimal, header, rows;
 } p2pi_table_param;
@@ -32,6 +32,8 @@ typedef struct {
         P2PI_TABLE_OPTION(use, P2P_OPT_TEXT, "", NULL, "feature columns; empty: all others"),                        \
         P2PI_TABLE_OPTION(skip, P2P_OPT_TEXT, "", NULL, "columns to leave out"),                                     \
         P2PI_TABLE_OPTION(text, P2P_OPT_TEXT, "", NULL, "categorical columns"),                                      \
+        P2PI_TABLE_OPTION(differs, P2P_OPT_TEXT, "", NULL,                                                           \
+                          "columns that really differ between sites, in the same units"),                            \
         P2PI_TABLE_OPTION(scale, P2P_OPT_CHOICE, "none", "none|standard|range|minmax",                               \
                           "scaling of numeric columns"),                                                             \
         P2PI_TABLE_OPTION(missing, P2P_OPT_CHOICE, "error", "error|mean|drop", "treatment of missing values"),       \

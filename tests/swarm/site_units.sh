@@ -1,0 +1,76 @@
+#!/bin/sh
+# A site whose units contradict those of the others fails the run, or counts as a fault in a robust swarm.
+. "$SRCDIR/tests/lib/swarm_lib.sh"
+
+# tables REAL RECORDED: the glucose of site 1 really is larger by the first factor, and is recorded larger by the second.
+tables() {
+    for i in 0 1 2 3 4; do
+        mkdir -p $i && awk -v site=$i -v real="$1" -v recorded="$2" '
+            function draw() { seed = seed * 16807 % 2147483647; return 2 * seed / 2147483647 - 1 }
+            BEGIN {
+                seed = 12345 + 1000 * site; print "glucose,age,rare,risk"
+                for (j = 0; j < 100; j++) {
+                    glucose = (6 + 2 * draw()) * (site == 1 ? real : 1); age = 55 + 15 * draw()
+                    print glucose * (site == 1 ? recorded : 1) "," age "," (j < 2) "," 2 * glucose + age / 10 + draw()
+                }
+            }' >$i/t.csv
+    done
+}
+configure() {
+    rm -rf s ./?/out
+    (cd 0 && "$P2POPT" init t.csv --label risk --nodes 5 --output ../s "$@") >hints || return 1
+    sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" s/swarm.yaml >swarm.yaml
+}
+node() { # RANK WORD...
+    cd "$1" && rank=$1 && shift &&
+        exec "$P2POPT" node --swarm ../swarm.yaml --key "../s/node-$rank.cert_secret" --output out --allow-disclosure "$@"
+}
+# swarm FILE: run all nodes until $ends has their statuses. Site 1 reads this file.
+swarm() {
+    pids='' ends=''
+    for i in 0 1 2 3 4; do
+        node $i "$([ $i = 1 ] && echo "$1" || echo t.csv)" >$i.out 2>$i.err &
+        pids="$pids $!"
+        started="$started $!"
+    done
+    for pid in $pids; do
+        ends "$pid" 100
+        ends="$ends$status"
+    done
+}
+all_said() {
+    for i in 0 1 2 3 4; do
+        said $i.err "$@" || return 1
+    done
+}
+finding='column "glucose": node 1 fits the other sites only in other units'
+
+fails() {
+    tables 1 18 && configure "$@" && swarm t.csv && is "$ends" 11111 statuses &&
+        all_said "$finding" differs=glucose && ! ls ./?/out/model.json
+}
+check "other units fail all nodes, which name the site and the column" fails
+check "also those that are not its neighbours" fails --topology ring --method acold
+
+confirmed() {
+    tables 1 18 && configure && swarm csv:differs=glucose:t.csv && is "$ends" 00000 statuses && ! grep magnitude ./?.err
+}
+check "the site can confirm the difference" confirmed
+
+real() { tables 18 1 && configure && swarm t.csv && is "$ends" 00000 statuses; }
+check "values that really are larger succeed" real
+
+robust() {
+    tables 1 18 && configure --max-byzantine 1 && swarm t.csv && is "$ends" 01000 statuses && all_said "$finding" &&
+        said 0/out/model.json "counts as a faulty site" &&
+        json coefficients <0/out/model.json | grep -E '"glucose": *(1\.9|2\.0)'
+}
+check "in a robust swarm, only that site fails" robust
+
+disclosure() {
+    tables 1 1 && configure && (node 0 t.csv --dry-run) >sent && grep '"glucose".*slope' sent && ! grep '"rare".*slope' sent &&
+        (node 0 t.csv --dry-run --limits level-rows=1) | grep '"rare".*slope'
+}
+check "the dry run lists the slopes, and two rows have none" disclosure
+
+plan
