@@ -66,6 +66,7 @@ class InProcessCall:
     def __init__(self, objectives: list[Objective], observer: Observer, x0: np.ndarray) -> None:
         self._objectives, self._observer, self._x = objectives, observer, x0.copy()
         self._cancel, self._error = ffi.new("int *"), None
+        self._is_on_walk = ffi.new("int *")
         self.rank = 0
         self.ends: dict[int, str] = {}  # why each node with a result has ended
 
@@ -82,6 +83,7 @@ class InProcessCall:
         x, rows, filled = self._x, _layer_table(layers or {}, {}), VerdictBuffers(len(self._objectives))
         links, on_end = sized("p2p_sim_links", **simulation._links), self._wrap("p2p_report_fn", self._on_end)
         details = ffi.new("p2p_solve_details *", dict(defaults=simulation.swarm.handle, links=links, on_end=on_end))
+        details.is_on_walk = self._is_on_walk
         borrowed = {name: _bounds(name, values, x) for name, values in bounds.items()}
         borrowed["layers"] = ffi.new("p2p_layer[]", rows)
         borrowed["gradient"] = self._wrap("p2p_gradient_fn", self._gradient, lib.P2P_EUSER)
@@ -115,7 +117,8 @@ class InProcessCall:
 
     def _evaluate(self, function: Callable[[np.ndarray], Any], rank: int, x: Any) -> Any:
         try:
-            return function(self._array(x).copy())  # a traceback may outlive the node's memory
+            point = self._array(x).copy()  # a traceback may outlive the node's memory
+            return probed(function, point) if self._is_on_walk[0] else function(point)
         except Exception as error:
             error.add_note(f"in the function of node {rank}")
             raise

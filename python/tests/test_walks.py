@@ -169,3 +169,45 @@ def test_a_walk_may_leave_the_domain_of_the_objective(solve):
     """Only a walk goes so far along the entry that has no effect."""
     result = solve([lambda x, c=c: (x[0] - c) ** 2 + 0 * math.log(x[1] + 10) for c in (1, 3)], [0, 1])
     assert result.success and np.isclose(result.x[0], 2)
+
+
+def positive_only(x):
+    assert x[0] > 0
+    return 100 + (x[0] - 1) ** 2
+
+
+@ROUTES
+@pytest.mark.parametrize("function", [positive_only, lambda x: 100 + (float(x[0]) ** 0.5 - 1) ** 2])
+def test_an_assertion_or_a_complex_value_ends_a_walk(solve, function):
+    result = solve([function] * 2, [1.5])
+    assert result.success and np.isclose(result.x[0], 1, atol=1e-4)
+
+
+def test_a_gradient_may_overflow_in_a_valley():
+    def gradient(x):
+        return np.array([-math.exp(-x[0]), 2 * (x[1] - 1)])
+
+    result = p2popt.minimize([lambda x: math.exp(-x[0]) + (x[1] - 1) ** 2] * 2, [0, 0], jac=[gradient] * 2)
+    assert result.success and result.fun < 1e-6
+
+
+@pytest.mark.parametrize("constant, tolerance", [(1e3, 1e-2), (1e4, 1e-3), (1e7, None)])
+def test_a_rim_is_no_level_ground(constant, tolerance):
+    functions, gradients = [lambda x: constant + np.sum(x**3 / 3 - x)] * 2, [lambda x: x * x - 1] * 2
+    result = p2popt.minimize(functions, [2, 1.5], jac=gradients, tol=tolerance)
+    assert result.success and np.allclose(result.x, 1, atol=0.1)
+
+
+def test_a_wrong_gradient_cannot_hold_an_entry_at_its_bound():
+    functions, gradients = [lambda x: np.sum((x - 1) ** 2)] * 2, [lambda x: 2 * (x - [1, -1])] * 2
+    result = p2popt.minimize(functions, [0, 0], jac=gradients, bounds=[(0, None)] * 2)
+    assert not result.success and "gradient" in result.message
+
+
+def test_one_of_many_entries_leaves_a_saddle():
+    def gradient(x):
+        return np.r_[4 * x[0] * (x[0] ** 2 - 1), x[1:] - 1]
+
+    functions = [lambda x: (x[0] ** 2 - 1) ** 2 + np.sum((x[1:] - 1) ** 2) / 2] * 2
+    result = p2popt.minimize(functions, np.zeros(200), jac=[gradient] * 2)
+    assert result.success and result.fun < 1e-6

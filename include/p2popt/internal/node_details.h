@@ -125,6 +125,7 @@ typedef struct {
     const p2p_swarm *defaults;  /* has the settings that p2p_solve_config.settings overrides; may be NULL */
     const p2p_sim_links *links; /* NULL: messages and gradients take no virtual time */
     p2p_report_fn *on_end;      /* receives the final report of each node that has started; may be NULL */
+    int *is_on_walk;            /* receives, before each callback, whether the walk test asks for it; may be NULL */
     size_t rank;                /* on success, receives the node whose x and verdict are returned */
 } p2p_solve_details;
 

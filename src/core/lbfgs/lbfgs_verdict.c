@@ -331,11 +331,13 @@ passes_screen(const p2pi_lbfgs_verdict *self, const p2pi_walk_sums *walks, size_
 {
     const double size = p2pi_inverse_step_norm(&self->model->inverse, self->model->x) *
                         sqrt(fmax(self->model->head->steepest, 0) * (double)nodes);
-    const double margin = p2pi_walk_margin(walks, self->problem, self->tolerance, size);
+    const double margin =
+        p2pi_walk_margin(walks, self->problem, self->tolerance, size) + p2pi_walk_quantum(walks, self->problem->type);
     const p2pi_walk_order order = { .stage = P2PI_WALK_SCREEN };
 
     for (uint32_t k = 0; k < walks->count; k++)
-        if (p2pi_walk_course_of(walks, order, k, margin).course == P2PI_WALK_FALLS)
+        if (p2pi_walk_course_of(walks, order, k, p2pi_walk_level(walks, self->problem->type), margin).course ==
+            P2PI_WALK_FALLS)
             return false;
     return !(walks->totals.start < -margin);
 }

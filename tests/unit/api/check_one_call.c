@@ -869,7 +869,7 @@ cycle_gradient(void *user, size_t rank, const double *x, double *g)
 START_TEST(the_verdict_begins_with_a_wrong_gradient)
 {
     cycle_mistake mistakes[] = { { 2, 1, "converged" },
-                                 { 1, 1, "the gradient does not agree with the objective; converged" },
+                                 { 1, 1, "the gradient does not agree with the objective; not converged" },
                                  { 1, -1, "the gradient does not agree with the objective; not converged" } };
     const p2p_solve_config problem = { .size = sizeof problem,
                                        .dim = CYCLE_DIM,

@@ -32,6 +32,7 @@ typedef struct p2pi_walk_search {
     double gradient_error;   /* by which a repetition of `gradient` may differ */
     double value;            /* the sum of f there */
     double margin;           /* for the sum of f */
+    double level;            /* p2pi_walk_level */
     double valley_margin;    /* without the allowance for the error of x, which an offset inflates */
     double loss;             /* the sum of f(x) - f(x_0) */
     unsigned sections;
@@ -43,6 +44,8 @@ typedef struct p2pi_walk_search {
 
     unsigned restarts, rejections;
     double witness_value; /* the mean f at `witness`, plus the margin; NaN: unknown */
+    uint64_t outdated;    /* the facts under which that value holds */
+    double graph_changed_at;
     bool is_witness_start;
 
     walk_record *walks; /* NULL before the first test. The vectors follow it in memory */
@@ -124,6 +127,8 @@ restart_at_witness(p2pi_judge *self, double clear_gain, p2pi_judgement *j)
     walk_search *w = self->walks;
 
     w->witness_value = (w->value - clear_gain) / self->s->evidence.weight;
+    w->outdated = self->facts.outdated;
+    w->graph_changed_at = self->facts.graph_changed_at;
     if (w->restarts++ == RESTARTS_MAX || !(self->flags & P2PI_CHECKS_CYCLES) || self->sums.probes == NULL) {
         return_witness(self, P2P_STALLED_ABOVE_WITNESS, j);
         return;
@@ -264,12 +269,14 @@ take_fan(p2pi_judge *self, p2pi_judgement *j)
 
     w->margin = p2pi_walk_margin(sums, self->problem, relative, size * sqrt(weight)) + absolute;
     w->valley_margin = p2pi_walk_margin(sums, self->problem, relative, 0) + absolute;
+    w->level = p2pi_walk_level(sums, self->type);
     w->count = w->follows_ray ? 0 : sums->count;
     w->sections = 0;
     w->value = self->s->evidence.value;
     find_valley(self, size * sqrt(weight));
     for (uint32_t k = 0; k < w->count; k++)
-        w->walks[k] = (walk_record){ .course = p2pi_walk_course_of(sums, self->s->request.walk, k, w->margin) };
+        w->walks[k] =
+            (walk_record){ .course = p2pi_walk_course_of(sums, self->s->request.walk, k, w->level, w->margin) };
     w->loss = w->follows_ray ? 0 : -sums->totals.start;
     if (!(w->loss > w->margin) && next_walk(w) == w->count && !w->has_valley) {
         pass(self, j);
@@ -288,6 +295,7 @@ take_survey(p2pi_judge *self, p2pi_judgement *j)
 
     w->state = TESTING;
     w->margin += roughness;
+    w->level += roughness;
     w->valley_margin += roughness;
     for (size_t k = 0; k < w->count; k++)
         if (w->walks[k].course.course == P2PI_WALK_FALLS && w->walks[k].course.gain <= w->margin)
@@ -317,7 +325,7 @@ take_section(p2pi_judge *self, p2pi_judgement *j)
         restart_at_witness(self, record->course.gain - w->margin, j);
         return;
     }
-    record->course = p2pi_walk_course_of(self->walker->sums, order, 0, w->margin);
+    record->course = p2pi_walk_course_of(self->walker->sums, order, 0, w->level, w->margin);
     if (is_confirmation || (++record->sections == EDGE_SECTIONS && record->course.course == P2PI_WALK_BREAKS))
         record->course.course = P2PI_WALK_RISES;
     continue_test(self, j);
@@ -382,11 +390,21 @@ stage_of(const p2pi_judge *self, const p2pi_assessment *a)
     return isnan(mean_value(self)) ? P2PI_NO_WALK : P2PI_WALK_SCREEN;
 }
 
-/* In continuous mode, the objective may have changed since the witness. */
+/* The objective may have changed since the witness: in continuous mode, or if a site has left or returned. */
+static bool
+has_current_witness(const p2pi_judge *self)
+{
+    const double changed_at = self->facts.graph_changed_at;
+    const walk_search *w = self->walks;
+    const bool has_same_graph = isnan(changed_at) || changed_at == w->graph_changed_at;
+
+    return w->restarts > 0 && !self->values->is_continuous && w->outdated == self->facts.outdated && has_same_graph;
+}
+
 static bool
 has_climbed_from_witness(const p2pi_judge *self)
 {
-    return self->walks->restarts > 0 && !self->values->is_continuous && mean_value(self) > self->walks->witness_value;
+    return has_current_witness(self) && mean_value(self) > self->walks->witness_value;
 }
 
 /* Only a wrong gradient leads from the witness straight back to the point that it has refuted. */

@@ -155,6 +155,22 @@ p2pi_walk_noise(const p2pi_walk_sums *self, p2p_dtype type)
     return NOISE_MARGIN * noise;
 }
 
+/* Test: test_a_check_and_its_probes_see_the_same_noise. */
+double
+p2pi_walk_quantum(const p2pi_walk_sums *self, p2p_dtype type)
+{
+    const double rounding = NOISE_MARGIN * p2p_dtype_epsilon(type) * self->totals.size;
+    double least = INFINITY;
+
+    if (p2pi_walk_noise(self, type) > rounding)
+        return 0;
+    for (size_t w = 0; w < self->count; w++)
+        for (size_t j = 0; j < self->of[w].length; j++)
+            if (fabs(self->of[w].rise[j]) > rounding)
+                least = fmin(least, fabs(self->of[w].rise[j]));
+    return isfinite(least) ? NOISE_MARGIN * least : 0;
+}
+
 /*
  * An error of x within the tolerance is no fault. It raises f by its square, relative to the descent from x_0 or to
  * the size of x. A given tolerance may refer to a gradient, which bounds the error only weakly, or to f itself.
@@ -170,6 +186,16 @@ p2pi_walk_margin(const p2pi_walk_sums *self, const p2p_problem *problem, double 
            fmax(error * error, given * given) * fmax(descent, size * size) + p2pi_walk_noise(self, problem->type);
 }
 
+/* Neither a loose tolerance nor a large constant in f may turn the rim of a basin into level ground. */
+double
+p2pi_walk_level(const p2pi_walk_sums *self, p2p_dtype type)
+{
+    const p2pi_walk_totals *t = &self->totals;
+    const double descent = isfinite(t->start) ? fabs(t->start) : 0;
+
+    return (t->slopes > 0 ? SLOPE_SHARE : VALUE_SHARE) * descent + p2pi_walk_noise(self, type);
+}
+
 static bool
 is_abrupt(double from, double to, double level, double rise)
 {
@@ -177,13 +203,13 @@ is_abrupt(double from, double to, double level, double rise)
 }
 
 p2pi_walk_course
-p2pi_walk_course_of(const p2pi_walk_sums *self, p2pi_walk_order order, uint32_t walk, double margin)
+p2pi_walk_course_of(const p2pi_walk_sums *self, p2pi_walk_order order, uint32_t walk, double level, double margin)
 {
     const p2pi_walk_rises *w = &self->of[walk];
     p2pi_walk_course c = { .course = P2PI_WALK_RISES };
     size_t j = 0;
 
-    for (; j < w->length && w->rise[j] <= margin - c.gain && isfinite(w->rise[j]); j++)
+    for (; j < w->length && w->rise[j] <= level - c.gain && isfinite(w->rise[j]); j++)
         if (-w->rise[j] > c.gain) {
             c.gain = -w->rise[j];
             c.to = p2pi_walk_step(order, j);

@@ -4,8 +4,8 @@
  * than their precision, or a gradient that is not that of the objective. This test asks the objective instead.
  *
  * A *walk* leaves x in a straight line with growing steps, and ends where f first rises. If f has fallen before that,
- * the lowest point is a *witness* that x is no minimum. A walk never climbs, so a local minimum passes and no other basin
- * is searched. Each site evaluates many walks at once, and the sums take one wave. Without an objective, a site
+ * the lowest point is a *witness* that x is no minimum. A walk never climbs, so a local minimum passes, unless a step
+ * happens to clear its rim. Each site evaluates many walks at once, and the sums take one wave. Without an objective, a site
  * substitutes g(y)'(y - x) for the rise f(y) - f(x), which for a convex f is an upper bound.
  *
  * Everything that defines a walk is the same at all sites. Steps are relative to the size of x, or of one entry.
@@ -93,9 +93,17 @@ typedef struct {
 
 /** Returns a change of the sum of f that its noise and its rounding errors near x cannot explain. */
 double p2pi_walk_noise(const p2pi_walk_sums *self, p2p_dtype type);
+/**
+ * If f is constant on the cloud, its values may be rounded. Returns a change that this cannot explain, or else 0. It is
+ * for a screen that no survey follows, because it would take the edge of a plateau for rounding.
+ */
+double p2pi_walk_quantum(const p2pi_walk_sums *self, p2p_dtype type);
 /** Returns the least change of the sum of f that counts. `size` is |x / t| in units of the root of that sum, or 0. */
 double p2pi_walk_margin(const p2pi_walk_sums *self, const p2p_problem *problem, double tolerance, double size);
-p2pi_walk_course p2pi_walk_course_of(const p2pi_walk_sums *self, p2pi_walk_order order, uint32_t walk, double margin);
+/** Returns the greatest rise of the sum of f that a walk takes for level ground. */
+double p2pi_walk_level(const p2pi_walk_sums *self, p2p_dtype type);
+p2pi_walk_course p2pi_walk_course_of(const p2pi_walk_sums *self, p2pi_walk_order order, uint32_t walk, double level,
+                                     double margin);
 /** Returns the lower walk of the random direction with the least curvature. */
 uint32_t p2pi_walk_flattest(const p2pi_walk_sums *self, size_t dim);
 /** Returns the second derivative of the sum of f along the direction of a walk, or infinity. It needs an objective. */

@@ -17,6 +17,8 @@
 enum { STEPS_WITHOUT_SLOPES = 2 };
 /* The points of the cloud are multiples of x, which differ by this share. */
 static const double CLOUD_SPACING = 0x1p-22;
+/* This direction of every screen and fan is for the stuck entries, if there are any. */
+enum { STUCK_DIRECTION = 1 };
 /* Sites that must stay in step cannot end a walk on their own, and take this many steps. */
 enum { STEPS_IN_STEP = 6 };
 /* A site ends a walk once the curvature has raised its own f by this share, so that it stays near x if it can. */
@@ -32,13 +34,17 @@ scale_of(const p2pi_walk_ground *ground, size_t k)
     return ground->scale != NULL ? ground->scale(ground->user, k) : 1;
 }
 
+static bool
+is_held(const p2pi_walk_ground *ground, size_t k)
+{
+    return p2pi_is_at_limit(p2pi_limits_of(ground->problem, k), p2p_vec_get(ground->x, k));
+}
+
 /* An entry is the more suspect the flatter f is along it, and the smaller it has stayed. */
 static double
 suspicion_of(const p2pi_walk_ground *ground, size_t k)
 {
-    const double x_k = p2p_vec_get(ground->x, k);
-
-    return p2pi_is_at_limit(p2pi_limits_of(ground->problem, k), x_k) ? 0 : scale_of(ground, k) / fabs(x_k);
+    return is_held(ground, k) ? 0 : scale_of(ground, k) / fabs(p2p_vec_get(ground->x, k));
 }
 
 /* Returns the entry of axis j: that entry, or in a large problem the most suspect of an equal share of them. */
@@ -53,23 +59,40 @@ entry_of_axis(const p2pi_walk_ground *ground, size_t j)
     return chosen;
 }
 
+/* A wrong gradient may press an entry against its limit, and a symmetry may keep it on a saddle point at 0. */
+static bool
+is_stuck(const p2pi_walk_ground *ground, size_t k)
+{
+    return is_held(ground, k) || p2p_vec_get(ground->x, k) == 0;
+}
+
+static bool
+has_stuck_entry(const p2pi_walk_ground *ground)
+{
+    for (size_t k = 0; k < ground->x.dim; k++)
+        if (is_stuck(ground, k))
+            return true;
+    return false;
+}
+
 /*
- * Turn a vector of the preconditioned variables into a direction as long as x, in which the flat ones then prevail. An entry that a bound or a kink holds
- * stays there, because its slope would hide all others.
+ * Turn a vector of the preconditioned variables into a direction as long as x, in which the flat ones then prevail. It
+ * moves either the stuck entries alone, or none that a bound or a kink holds, because its slope would hide all others.
  */
 static void
-shape_direction(const p2pi_walk_ground *ground, double *v)
+shape_direction(const p2pi_walk_ground *ground, bool is_for_stuck, double *v)
 {
+    const bool has_shape = ground->shape != NULL && !is_for_stuck; /* it leaves out the held entries */
     double size = 0, length = 0, largest = 0;
 
-    if (ground->shape != NULL)
+    if (has_shape)
         ground->shape(ground->user, v);
     for (size_t k = 0; k < ground->x.dim; k++) {
         const double x_k = p2p_vec_get(ground->x, k), t_k = scale_of(ground, k);
 
-        if (p2pi_is_at_limit(p2pi_limits_of(ground->problem, k), x_k))
+        if (is_for_stuck ? !is_stuck(ground, k) : is_held(ground, k))
             v[k] = 0;
-        v[k] *= ground->shape != NULL ? 1 : t_k;
+        v[k] *= has_shape ? 1 : t_k;
         size += x_k / t_k * (x_k / t_k);
         length += v[k] / t_k * (v[k] / t_k);
         largest = fmax(largest, fabs(v[k]));
@@ -94,7 +117,7 @@ orient(p2pi_walker *self, size_t j)
         p2p_random_uniform(&random, dim, v);
         for (size_t k = 0; k < dim; k++)
             v[k] -= 0.5;
-        shape_direction(ground, v);
+        shape_direction(ground, j == STUCK_DIRECTION && has_stuck_entry(ground), v);
         return;
     }
     memset(v, 0, dim * sizeof *v);

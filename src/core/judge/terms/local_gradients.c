@@ -68,8 +68,8 @@ p2pi_terms_are_random(const p2pi_judge *self)
 }
 
 /* If f is identically 0, the buffer stays zero. A non-finite gradient is no error, because the root can backtrack. */
-p2p_status
-p2pi_check_compute_gradients(p2pi_judge *self, p2p_view x)
+static p2p_status
+compute_gradients(p2pi_judge *self, p2p_view x)
 {
     p2p_view at;
 
@@ -80,6 +80,16 @@ p2pi_check_compute_gradients(p2pi_judge *self, p2p_view x)
         P2P_TRY(p2pi_check_sums_take(&self->sums, p2p_view_of(self->gradient), x));
     }
     return P2P_OK;
+}
+
+p2p_status
+p2pi_check_compute_gradients(p2pi_judge *self, p2p_view x)
+{
+    self->problem->is_on_walk = self->sums.walker != NULL;
+    const p2p_status status = compute_gradients(self, x);
+
+    self->problem->is_on_walk = false;
+    return status;
 }
 
 p2p_status
