@@ -67,6 +67,28 @@ robust() {
 }
 check "in a robust swarm, only that site fails" robust
 
+# restart FILE: start site 1 again, in a robust run that has no end.
+restart() {
+    node 1 "$1" >1.out 2>1.err &
+    pid=$! pids="$pids $!" started="$started $!"
+}
+stays_out() {
+    tables 1 18 && configure --max-byzantine 1 --rounds 1000000000 --tolerance 0 || return 1
+    pids=''
+    for i in 0 2 3 4; do
+        node $i t.csv >$i.out 2>$i.err &
+        pids="$pids $!" started="$started $!"
+    done
+    restart t.csv && ends "$pid" 100 && wait_for 100 said 0.err "local objective" &&
+        restart t.csv && ends "$pid" 30 && is "$status" 1 status && said 1.err "has excluded these rows" &&
+        restart csv:differs=glucose:t.csv && wait_for 100 said 1.err "agreed on their columns"
+    result=$?
+    # shellcheck disable=SC2086 # It is a list.
+    kill -9 $pids 2>/dev/null
+    return $result
+}
+check "and a restart does not get it in without a confirmation" stays_out
+
 disclosure() {
     tables 1 1 && configure && (node 0 t.csv --dry-run) >sent && grep '"glucose".*slope' sent && ! grep '"rare".*slope' sent &&
         (node 0 t.csv --dry-run --limits level-rows=1) | grep '"rare".*slope'

@@ -129,7 +129,8 @@ read_profiles(const p2pi_robust_columns *self, p2pi_site_profiles *sites, uint32
 }
 
 /*
- * Counts the sites with contradictions as faults: they are left out, and each of them fails by itself. If there are
+ * Counts the sites with contradictions as faults: they are left out, and each of them fails by itself. Their checksums
+ * stay in the result, so that they cannot return with the same rows. If there are
  * more than f, it is unknown which side is right, and all nodes fail.
  */
 static p2p_status
@@ -172,17 +173,18 @@ pool_profiles(p2pi_robust_columns *self, p2pi_robust_result *out)
     if (sites.of == NULL || result == NULL || read_profiles(self, &sites, out->checksums) != P2P_OK)
         return P2P_ENOMEM;
     usual = p2pi_profiles_usual(&sites);
-    for (size_t rank = 0; rank < nodes; rank++)
+    for (size_t rank = 0; rank < nodes; rank++) {
         if (sites.of[rank] != NULL &&
             p2pi_profile_compare(usual, "the swarm", sites.of[rank], name_of(rank).s) != P2P_OK)
             leave_out(self, &sites, rank);
+        if (sites.of[rank] == NULL)
+            out->checksums[rank] = 0;
+    }
     P2P_TRY(exclude_contradictions(self, &sites, usual, out->differences));
     for (size_t rank = 0; rank < nodes; rank++) {
         out->rows[rank] = 0;
         if (sites.of[rank] != NULL)
             out->rows[rank] = sites.of[rank]->rows < UINT32_MAX ? (size_t)sites.of[rank]->rows : UINT32_MAX;
-        else
-            out->checksums[rank] = 0;
     }
     P2P_TRY(p2pi_profiles_confirm(result, &sites, usual, self->arena));
     p2pi_profiles_compare(out->differences, &sites, usual, self->arena);
