@@ -31,6 +31,8 @@ P2P_API p2p_status p2p_swarm_new(p2p_swarm **out);
 /**
  * Read a configuration from a YAML file. p2popt-swarm(5) describes the format.
  *
+ * The data and graph files that it names must be in its folder. To use another file, set its path with p2p_swarm_set.
+ *
  * @param out receives the configuration, which the caller frees with p2p_swarm_destroy.
  * @return P2P_OK; P2P_EIO if the file cannot be read; P2P_EPARSE if it is malformed, with the file and line in the
  *     message; P2P_ENOTSUP in a build without libyaml.

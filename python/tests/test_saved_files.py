@@ -239,5 +239,5 @@ def test_many_levels_leave_a_site_only_if_they_are_confirmed():
     """The configuration is made without the file, so it lists no columns."""
     call("init --nodes 2 --data csv:label=y:t.csv --shard own --problem ridge --output s")
     write("t.csv", [["chart", "y"], *([f"C{j % 120}", j % 7 + 0.5] for j in range(1200))])
-    command = [os.environ["P2POPT"], *"node --swarm s/swarm.yaml --key s/node-0.cert_secret --dry-run".split()]
+    command = [os.environ["P2POPT"], *"node --swarm s/swarm.yaml --key s/node-0.cert_secret --dry-run t.csv".split()]
     assert "seems to identify people" in subprocess.run(command, capture_output=True, text=True, timeout=60).stderr

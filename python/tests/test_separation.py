@@ -94,7 +94,9 @@ def run_at_sites(t, options="--problem logistic"):
     for site, rows in enumerate(np.split(np.arange(len(t["y"])), SITES)):
         os.mkdir(str(site))
         write(f"{site}/t.csv", t, rows)
-    node = "node --swarm ../swarm.yaml --rank {0} --key ../s/node-{0}.cert_secret --output out --allow-disclosure"
+    node = (
+        "node t.csv --swarm ../swarm.yaml --rank {0} --key ../s/node-{0}.cert_secret --output out --allow-disclosure"
+    )
     nodes = [start(node.format(site), str(site)) for site in range(SITES)]
     return [(f"{site}/out", output_of(process)) for site, process in enumerate(nodes)]
 

@@ -157,7 +157,7 @@ def start_swarm(name, nodes, settings):
 
 
 def start_node(name, rank):
-    options = "--output out --checkpoint saved --resume=auto --control control --allow-disclosure --json"
+    options = "--output out --checkpoint saved --resume=auto --control control --allow-disclosure --json table.csv"
     return start(f"node --swarm ../swarm.yaml --key ../node-{rank}.cert_secret {options}", f"{name}/{rank}")
 
 
@@ -176,8 +176,8 @@ def read_when_written(path):
 def run_nodes():
     collect_summaries(start_swarm("robust", 4, "--max-byzantine 1 --rounds 30 --tolerance 0"))
     collect_summaries([start_node("robust", 0)])  # finds that its run has finished
-    collect_summaries(start_swarm("timed", 2, "--round-duration 20ms --batch 8 --rounds 10"))
-    collect_summaries(start_swarm("sgd", 2, "--batch 8 --rounds 30"))
+    collect_summaries(start_swarm("timed", 2, "--round-duration 20ms --batch 16 --rounds 10"))
+    collect_summaries(start_swarm("sgd", 2, "--batch 16 --rounds 30"))
     collect_summaries([start("node --swarm missing.yaml --rank 0 --json")])
 
     nodes = start_swarm("service", 2, "--max-nodes 4 --rounds unlimited")

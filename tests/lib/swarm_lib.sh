@@ -97,3 +97,6 @@ is() { [ "$1" = "$2" ] || { echo "$3: \"$1\", expected \"$2\""; return 1; }; }
 json() { "$BUILDDIR/json_value" "$1"; }
 # outcome_in FILE: print the outcome of a model.json, or of the output of --json.
 outcome_in() { json verdict <"$1" | json outcome; }
+
+# data_of SWARM: the data file of a configuration, which the operator must name if it is in another folder.
+data_of() { sed -n '/^data: "*sample:/d; s/^data:\(.*:\)\{0,1\} *"*\([^"]*\)"*$/\2/p' "$1"; }

@@ -64,7 +64,7 @@ sites() {
     rm -f ./?/model.json
     pids=
     for rank in ${2:-0 1 2}; do
-        (cd $rank && exec "$P2POPT" node --swarm ../swarm/swarm.yaml --rank $rank --output . --allow-disclosure --checkpoint saved \
+        (cd $rank && exec "$P2POPT" node --swarm ../swarm/swarm.yaml $(data_of ../swarm/swarm.yaml) --rank $rank --output . --allow-disclosure --checkpoint saved \
             --key ../swarm/node-$rank.cert_secret --resume=auto --allow-missing >log 2>&1) &
         pids="$pids $!" started="$started $!"
     done
@@ -141,7 +141,7 @@ all_rounds() {
 check "a run that has done all its rounds writes the same files again" all_rounds
 no_round_is_left() {
     mv 2/saved kept || return 1
-    (cd 2 && exec "$P2POPT" node --swarm ../swarm/swarm.yaml --output . --allow-disclosure --checkpoint saved --resume=auto \
+    (cd 2 && exec "$P2POPT" node --swarm ../swarm/swarm.yaml $(data_of ../swarm/swarm.yaml) --output . --allow-disclosure --checkpoint saved --resume=auto \
         --key ../swarm/node-2.cert_secret >log 2>&1) &
     late=$! started="$started $!"
     sites 0 "0 1" && ends $late 60 && is "$status" 1 status && test -s 0/model.json && rm -rf 2/saved && mv kept 2/saved
@@ -161,10 +161,10 @@ check "sites keep their pooled sums if the key of another site is removed" witho
 
 # Without a return timeout, the others do not wait for the site that has lost its checkpoint, so their result is partial.
 keeps_complete_model() {
-    new_sites --batch 4 --rounds 30 --return-timeout 0 && cp 0/model.json complete.json && rm -r 2/saved || return 1
+    new_sites --batch 12 --rounds 30 --return-timeout 0 && cp 0/model.json complete.json && rm -r 2/saved || return 1
     for _ in 1 2; do
         for rank in 0 1 2; do
-            (cd $rank && exec "$P2POPT" node --swarm ../swarm/swarm.yaml --output . --allow-disclosure --checkpoint saved \
+            (cd $rank && exec "$P2POPT" node --swarm ../swarm/swarm.yaml $(data_of ../swarm/swarm.yaml) --output . --allow-disclosure --checkpoint saved \
                 --resume=auto --key ../swarm/node-$rank.cert_secret >log 2>&1) &
             started="$started $!"
         done

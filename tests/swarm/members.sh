@@ -21,7 +21,7 @@ describe() {
 }
 # node RANK [OPTION]...: start a site. $pidRANK is its process.
 node() {
-    (cd site$1 && exec "$P2POPT" node --swarm ../swarm/swarm.yaml --key ../swarm/node-$1.cert_secret --output . --force \
+    (cd site$1 && exec "$P2POPT" node --swarm ../swarm/swarm.yaml $(data_of ../swarm/swarm.yaml) --key ../swarm/node-$1.cert_secret --output . --force \
         --allow-disclosure \
         --allow-missing --rank "$@" >log 2>&1) &
     track "$1"

@@ -58,7 +58,7 @@ describe() {
 site() {
     rank=$1
     shift
-    cd "$rank" && exec "$P2POPT" node --swarm ../swarm.yaml --rank "$rank" --limits none --allow-disclosure "$@"
+    cd "$rank" && exec "$P2POPT" node --swarm ../swarm.yaml $(data_of ../swarm.yaml) --rank "$rank" --limits none --allow-disclosure "$@"
 }
 run_sites() {
     pids=''

@@ -31,7 +31,7 @@ launch() {
 node() {
     rank=$1
     shift
-    launch "$rank" node --swarm s/swarm.yaml --key "s/node-$rank.cert_secret" --checkpoint "saved-$rank" --resume=auto \
+    launch "$rank" node $(data_of s/swarm.yaml) --swarm s/swarm.yaml --key "s/node-$rank.cert_secret" --checkpoint "saved-$rank" --resume=auto \
         --allow-disclosure "$@"
 }
 exits() { ends "$1" 60 && is "$status" "$2" "exit status"; }

@@ -16,7 +16,7 @@ swarm() {
     sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" s/swarm.yaml >swarm.yaml
     pids='' ends='' site="--limits none --allow-disclosure"
     for i in 0 1 2; do
-        (cd $i && exec "$P2POPT" node --swarm ../swarm.yaml --rank $i --output out $site) >$i.out 2>$i.err &
+        (cd $i && exec "$P2POPT" node --swarm ../swarm.yaml $(data_of ../swarm.yaml) --rank $i --output out $site) >$i.out 2>$i.err &
         pids="$pids $!"
         started="$started $!"
     done
@@ -126,7 +126,7 @@ false_row() {
                     print (false ? 1e9 : 50 * a) "," (false ? 1e9 : b) "," (a - b > 0)
                 }
             }' >$i/t.csv
-        (cd $i && exec "$P2POPT" node --swarm ../swarm.yaml --rank $i --key ../five/node-$i.cert_secret \
+        (cd $i && exec "$P2POPT" node --swarm ../swarm.yaml $(data_of ../swarm.yaml) --rank $i --key ../five/node-$i.cert_secret \
             --output five --allow-disclosure) >$i.out 2>$i.err &
         pids="$pids $!"
         started="$started $!"

@@ -77,7 +77,7 @@ own_options() {
     table 2 'if (j % 20 == 0) bmi = "refused"' | sed '1s/$/,größe/; 1!s/$/,1/; s/,/;/g' | iconv -f utf-8 -t utf-16 >b.txt || return 1
     found csv:na=x,delimiter=comma:a.csv || return 1
     ! grep 'na=x\|delimiter' s/swarm.yaml || return 1
-    node north
+    node north a.csv
     node west csv:encoding=utf-16,delimiter=semicolon:b.txt --na refused
     node east c.csv
     all_succeed || return 1
@@ -139,7 +139,7 @@ long_form() {
     unset form
     return "$1"
 }
-long_form csv:label=last,na=x,scale=standard:a.csv && node north && node east c.csv
+long_form csv:label=last,na=x,scale=standard:a.csv && node north a.csv && node east c.csv
 check "with the long form too, a bad table stops only its site" refused name.csv "$unfit: bmi"
 
 other_order() {

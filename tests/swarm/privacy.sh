@@ -30,7 +30,7 @@ describe() {
         sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" s/swarm.yaml >swarm.yaml
 }
 node() { # RANK [OPTION]...
-    cd $1 && exec "$P2POPT" node --swarm ../swarm.yaml --output out --rank "$@"
+    cd $1 && exec "$P2POPT" node --swarm ../swarm.yaml $(data_of ../swarm.yaml) --output out --rank "$@"
 }
 waits=
 # swarm [OPTION]...: only site 1 gets these options, and all sites get $all. $ends has their statuses.
@@ -47,7 +47,7 @@ swarm() {
         ends="$ends$status"
     done
 }
-alone() { (cd 1 && exec timeout 60 "$P2POPT" node --swarm ../swarm.yaml --output out --rank 1 "$@") >1.out 2>1.err; }
+alone() { (cd 1 && exec timeout 60 "$P2POPT" node --swarm ../swarm.yaml $(data_of ../swarm.yaml) --output out --rank 1 "$@") >1.out 2>1.err; }
 trains() { swarm "$@" && is "$(echo $ends | tr -d 0)" "" "statuses $ends" || { cat ?.err; return 1; }; }
 # refuses CAUSE TEXT [OPTION]...: site 1 withdraws with this text, and the other sites wait with the cause.
 refuses() {

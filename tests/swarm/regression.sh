@@ -35,7 +35,7 @@ run_nodes() {
     pids='' statuses=''
     for i in $(seq 0 $((nodes - 1))); do
         [ $i != "${doomed-}" ] || set -- "$@" --kill-after 2
-        (cd $i && exec "$P2POPT" node --swarm ../swarm.yaml --rank $i --key ../s/node-$i.cert_secret \
+        (cd $i && exec "$P2POPT" node --swarm ../swarm.yaml $(data_of ../swarm.yaml) --rank $i --key ../s/node-$i.cert_secret \
             --output out --allow-disclosure "$@") >$i.out 2>$i.err &
         pids="$pids $!"
         started="$started $!"

@@ -19,7 +19,7 @@ reaches_round_1() {
     ! grep -q allow-disclosure init.log || consent=--allow-disclosure
     for rank in 0 1 2 3; do
         : >$rank.log
-        "$P2POPT" node --swarm s/swarm.yaml --key s/node-$rank.cert_secret $consent >>$rank.log 2>&1 &
+        "$P2POPT" node --swarm s/swarm.yaml $(data_of s/swarm.yaml) --key s/node-$rank.cert_secret $consent >>$rank.log 2>&1 &
         started="$started $!"
         [ $rank != 0 ] || pid0=$!
     done
@@ -39,7 +39,7 @@ has_plan() {
     reaches_round_1 && said 0.log "$line"
 }
 
-check "seats and minibatches have a default method" has_plan "the method is acold," --max-nodes 8 $table --batch 8
+check "seats and minibatches have a default method" has_plan "the method is acold," --max-nodes 8 $table --batch 16
 check "so have seats and a game" has_plan "cold-vi, the step size is measured" --max-nodes 8 $game
 check "seats measure the step size" has_plan "acold, the step size is measured, and the run ends when a convergence check passes" --max-nodes 8 $table
 check "seats keep L for a step size that decays" has_plan "follows from a formula, and the run ends after a fixed number of rounds" \
@@ -61,7 +61,7 @@ is_refused_or_runs() {
 }
 
 refused=0
-set -- "--max-byzantine 1" "--straggler-timeout auto" "--max-nodes 6" "--rounds unlimited" "--min-nodes 3" "--round-duration 10ms" "--batch 8" \
+set -- "--max-byzantine 1" "--straggler-timeout auto" "--max-nodes 6" "--rounds unlimited" "--min-nodes 3" "--round-duration 10ms" "--batch 16" \
     "--method cold:schedule=inv,slope=100" "$game"
 for first; do
     shift

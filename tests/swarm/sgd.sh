@@ -125,7 +125,7 @@ nodes_agree() {
     "$P2POPT" init --force --nodes 4 --topology ring --output s "$@" >/dev/null 2>&1 &&
         sed -i "s|tcp://127.0.0.1:|ipc://$work/|" s/swarm.yaml || return
     for rank in 0 1 2 3; do
-        (cd $rank && exec "$P2POPT" node --swarm ../s/swarm.yaml --key ../s/node-$rank.cert_secret $consent \
+        (cd $rank && exec "$P2POPT" node --swarm ../s/swarm.yaml $(data_of ../s/swarm.yaml) --key ../s/node-$rank.cert_secret $consent \
             --force --json --output . >node.json 2>log) &
         started="$started $!"
     done

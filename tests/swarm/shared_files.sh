@@ -133,7 +133,7 @@ reload() {
         sed -i "s|tcp://127.0.0.1:|ipc://$work/|" service/swarm.yaml || return 1
     pids=
     for rank in 0 1; do
-        "$P2POPT" node --swarm service/swarm.yaml --key service/node-$rank.cert_secret --allow-disclosure >$rank.log 2>&1 &
+        "$P2POPT" node --swarm service/swarm.yaml --key service/node-$rank.cert_secret --allow-disclosure patients.csv >$rank.log 2>&1 &
         pids="$pids $!" started="$started $!"
     done
     wait_for 60 test -s service/result-1/model.json && reloads_data $! && refuses_shortened_data $!
@@ -157,13 +157,62 @@ printed() {
     sh line-ab && wait $!
 }
 printf '0,-2,1\n2,0,-3\n-1,3,0\n' >payoff.csv
-check "init prints the options for a payoff matrix" printed "--allow-disclosure --limits none" --problem matrix-game --data payoff.csv
+check "init prints the options for a payoff matrix" printed "--allow-disclosure --limits none payoff.csv" --problem matrix-game --data payoff.csv
 patients
-check "it keeps the limits if the rows meet them" printed --allow-disclosure --problem ridge:lambda=1 --data $table
+check "it keeps the limits if the rows meet them" printed "--allow-disclosure patients.csv" --problem ridge:lambda=1 --data $table
 patients 'ward = "p" int(j / 4)' && sed -i 1s/ward/patient_id/ patients.csv
-check "and allows identifiers if it must" printed "--allow-disclosure --limits rows=1,level-rows=1,allow-identifiers=yes" \
+check "and allows identifiers if it must" printed "--allow-disclosure --limits rows=1,level-rows=1,allow-identifiers=yes patients.csv" \
     --problem ridge:lambda=1 --data $data
 check "the nodes of p2popt run need no options" "$P2POPT" run --nodes 2 --transport ipc --problem matrix-game --data payoff.csv
+
+# The configuration is in the folder sent/, and the operator's files are outside it.
+outside="is outside the folder of the configuration"
+sent() {
+    rm -rf sent && mkdir sent && ln -s ../patients.csv sent/link.csv && cp swarm.yaml sent &&
+        site --swarm sent/swarm.yaml --dry-run "$@"
+}
+other_folders() {
+    patients && cp patients.csv part.1of1.csv && mkdir -p sent-2 && cp patients.csv sent-2 || return 1
+    for path in patients.csv "$work/patients.csv" sent/../patients.csv sent/link.csv sent-2/patients.csv part.csv; do
+        for rule in own contiguous; do
+            author "csv:label=outcome:$path" $rule && ! sent && said site.err "$outside" || return 1
+        done
+        refuses "$outside" --swarm sent/swarm.yaml --allow-disclosure --na=-99 && sent "$path" || { cat site.err; return 1; }
+    done
+}
+check "a data file outside the folder of the configuration must be named by the operator" other_folders
+other_graphs() {
+    echo "0 1" >edges.txt && printf '0.5 0.5\n0.5 0.5\n' >weights.txt || return 1
+    for setting in 'topology: "file:../edges.txt"' 'topology: "file:edges.txt"' "mixing: \"file:$work/weights.txt\""; do
+        author sample:heart && sed -i "/^${setting%%:*}:/d" swarm.yaml && echo "$setting" >>swarm.yaml || return 1
+        ! sent && said site.err "$outside" || return 1
+    done
+    author sample:heart && sed -i 's/^topology:.*/topology: "file:edges.txt"/' swarm.yaml && site --dry-run
+}
+check "a graph file must be in that folder" other_graphs
+
+small_batch() {
+    patients && author $table "$1" && sed -i 's/^method:.*/method: "sgd:step=0.01"/' swarm.yaml && echo "batch: 10" >>swarm.yaml &&
+        refuses "expected a batch of at least 11 rows" --dry-run && site --dry-run --limits rows=10 || return 1
+    [ "$1" = own ] || refuses "expected a batch of at least 11 rows" --allow-disclosure
+}
+check "the row limit applies to a minibatch" small_batch own
+check "also with a shared file" small_batch contiguous
+batch_of_method() {
+    patients && author $table && sed -i -e 's/^method:.*/method: "dasha-sync-mvr:big=1,p=1,step=0.01"/' -e 's/^rounds:.*/rounds: 3/' swarm.yaml &&
+        echo "batch: 11" >>swarm.yaml && ! trains --allow-disclosure && said site.err "expected a batch of at least 11 rows"
+}
+check "and to one that a method draws itself" batch_of_method
+
+# With four rows for each patient, only the name of the column shows that it is an identifier.
+hidden_name() {
+    patients 'ward = "p" int(j / 4)' && sed -i 1s/ward/patient_id/ patients.csv && author "csv:$1:patients.csv" own &&
+        ! site --dry-run && said site.err "seems to identify people" && site --dry-run --limits allow-identifiers=yes
+}
+check "header=no does not hide the name of an identifier" hidden_name header=no,label=3,text=2,na=age/patient_id/outcome,missing=drop
+check "nor does a false encoding" hidden_name label=3,text=2,encoding=GREEK7
+no_header() { patients && sed -i 1d patients.csv && author csv:header=no,label=3:patients.csv own && site --dry-run; }
+check "a file without a header is accepted" no_header
 
 second_file() {
     patients && author $table own && sed -i 's/^method:.*/method: "cafe-s:guide=payoff.csv"/' swarm.yaml &&

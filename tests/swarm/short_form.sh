@@ -147,7 +147,7 @@ sites() {
     sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" s/swarm.yaml >swarm.yaml
     pids=
     for i in 0 1 2; do
-        (cd $i && exec "$P2POPT" node --swarm ../swarm.yaml --rank $i --output out --allow-disclosure) >$i.out 2>$i.err &
+        (cd $i && exec "$P2POPT" node --swarm ../swarm.yaml $(data_of ../swarm.yaml) --rank $i --output out --allow-disclosure) >$i.out 2>$i.err &
         pids="$pids $!"
         started="$started $!"
     done

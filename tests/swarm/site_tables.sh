@@ -28,7 +28,7 @@ swarm() {
     sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" s/swarm.yaml >swarm.yaml
     pids='' ends=''
     for i in 0 1 2; do
-        (cd $i && exec "$P2POPT" node --swarm ../swarm.yaml --rank $i --output out --allow-disclosure "$@") >$i.out 2>$i.err &
+        (cd $i && exec "$P2POPT" node --swarm ../swarm.yaml $(data_of ../swarm.yaml) --rank $i --output out --allow-disclosure "$@") >$i.out 2>$i.err &
         pids="$pids $!"
         started="$started $!"
     done
@@ -96,7 +96,7 @@ robust() { # AWK WARNING
     sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" s/swarm.yaml >swarm.yaml
     pids=
     for i in 0 1 2 3 4; do
-        (cd $i && exec "$P2POPT" node --swarm ../swarm.yaml --rank $i --output out --allow-disclosure \
+        (cd $i && exec "$P2POPT" node --swarm ../swarm.yaml $(data_of ../swarm.yaml) --rank $i --output out --allow-disclosure \
             --key ../s/node-$i.cert_secret) >$i.out 2>$i.err &
         pids="$pids $!"
         started="$started $!"

@@ -14,7 +14,7 @@ train() { # SWARM FOLDER...
     swarm=$PWD/$1 rank=0
     shift
     for site; do
-        (cd "$site" && p2popt node --swarm "$swarm/swarm.yaml" --rank $rank \
+        (cd "$site" && p2popt node --swarm "$swarm/swarm.yaml" $(data_of "$swarm/swarm.yaml") --rank $rank \
             --key "$swarm/node-$rank.cert_secret" --output out --allow-disclosure) &
         rank=$((rank + 1))
     done

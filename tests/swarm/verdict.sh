@@ -17,7 +17,7 @@ fit() {
     "$P2POPT" init --nodes 2 --data t.csv --label y --shard own --problem least-squares --method cold --output s \
         --force "$@" && sed "s|tcp://127.0.0.1:\([0-9]*\)|ipc://$work/\1|" s/swarm.yaml >swarm.yaml || return 1
     for i in 0 1; do
-        (cd $i && exec "$P2POPT" node --swarm ../swarm.yaml --key ../s/node-$i.cert_secret --allow-disclosure \
+        (cd $i && exec "$P2POPT" node --swarm ../swarm.yaml $(data_of ../swarm.yaml) --key ../s/node-$i.cert_secret --allow-disclosure \
             --output out --force $json) >$i.out 2>$i.err &
         pids="$pids $!" started="$started $!" json=--json
     done

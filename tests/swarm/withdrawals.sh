@@ -16,7 +16,7 @@ awk -v work="$work" '/tcp:/ { sub(/tcp:[^" ]*/, seen++ ? "ipc://" work "/socket-
 node() {
     rank=$1
     shift
-    start "$rank" "$rank" p2popt node --swarm ../swarm.yaml --key "../swarm/node-$rank.cert_secret" --output out \
+    start "$rank" "$rank" p2popt node mine.csv --swarm ../swarm.yaml --key "../swarm/node-$rank.cert_secret" --output out \
         --allow-disclosure "$@"
 }
 others_log() { logs 0 "node 2 has withdrawn until it is restarted: $1" && logs 1 "node 2 has withdrawn.*: $1"; }
@@ -24,7 +24,7 @@ others_log() { logs 0 "node 2 has withdrawn until it is restarted: $1" && logs 1
 no_consent() {
     cp 2/mine.csv whole.csv || return 1
     node 0 && node 1 && logs 0 "waiting for node 2" || return 1
-    start 2 2 p2popt node --swarm ../swarm.yaml --key ../swarm/node-2.cert_secret && exits 2 2 || return 1
+    start 2 2 p2popt node mine.csv --swarm ../swarm.yaml --key ../swarm/node-2.cert_secret && exits 2 2 || return 1
     others_log "the run needs the consent" && logs 1 "waiting for node 2.*the run needs the consent"
 }
 check "the other sites learn that a site lacks the consent" no_consent
@@ -56,7 +56,7 @@ check "a site that is interrupted before the rounds says so" interrupted
 # Its ordinary log is a pipe, to which the limit does not apply.
 full_disk() {
     mkfifo pipe && start pipe . cat pipe && kill $pid0 && exits 0 143 || return 1
-    start 2 2 sh -c 'trap "" XFSZ; exec "$@" 2>../pipe' sh p2popt node --swarm ../swarm.yaml \
+    start 2 2 sh -c 'trap "" XFSZ; exec "$@" 2>../pipe' sh p2popt node mine.csv --swarm ../swarm.yaml \
         --key ../swarm/node-2.cert_secret --output out --allow-disclosure
     logs pipe "waiting for node" || return 1
     prlimit --pid $pid2 --fsize=0 || return 1

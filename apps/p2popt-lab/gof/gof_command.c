@@ -100,7 +100,7 @@ apply_settings(fit *f)
         if (f->given[i] != NULL)
             P2P_TRY(p2p_swarm_set(f->swarm, settings[i], f->given[i]));
     f->test.seed = strtoull(p2p_swarm_get(f->swarm, "seed"), NULL, 10);
-    return P2P_OK;
+    return p2p_swarm_check_data_file(f->swarm);
 }
 
 static p2p_status

@@ -2,6 +2,7 @@
 #include "meet/site_meeting.h"
 
 #include "common/certificate.h"
+#include "common/data_file.h"
 #include "common/plugin_arguments.h"
 #include "common/progress.h"
 #include "common/shell_word.h"
@@ -308,6 +309,7 @@ static void
 print_restart(site_meeting *self)
 {
     node_request *node = &self->node;
+    p2p_swarm *swarm;
 
     fprintf(stderr, "p2popt %s: to %s this site: p2popt node", self->cmd->name,
             node->site.dry_run ? "start" : "restart");
@@ -321,7 +323,12 @@ print_restart(site_meeting *self)
             fprintf(stderr, "%c%s", command_row_needs_argument(row) ? ' ' : '=', shell_quoted(argument).s);
     }
     plugin_print_options(stderr);
-    fputs(node->saving.folder != NULL ? " --resume=auto\n" : "\n", stderr);
+    if (node->saving.folder != NULL)
+        fputs(" --resume=auto", stderr);
+    if (p2p_swarm_read(&swarm, node->swarm_file) == P2P_OK && p2p_swarm_check_data_file(swarm) != P2P_OK)
+        fprintf(stderr, " %s", shell_quoted(data_file_path(p2p_swarm_get(swarm, "data"))).s);
+    p2p_swarm_destroy(&swarm);
+    fputc('\n', stderr);
 }
 
 /* The other sites have confirmed the members, so only a new meeting can replace one. */
@@ -345,6 +352,7 @@ site_meeting_run_node(site_meeting *self)
     node_request *node = &self->node;
 
     node->remedy = remedy_of(self);
+    node->has_own_settings = true;
     node->swarm_file = self->folder.swarm_file;
     node->certificate = self->folder.certificate;
     node->output = self->folder.path;

@@ -282,7 +282,8 @@ node_request_place_table(const node_request *self, p2p_swarm *swarm)
     const char *data = p2p_swarm_get(swarm, "data"), *file = data_file_path(data);
     const bool is_array = strncmp(data, "np", 2) == 0 && file != data;
 
-    if (access(file, F_OK) != 0) /* the node reports this, and withdraws */
+    /* The node reports these errors, and withdraws. */
+    if (access(file, F_OK) != 0 || p2p_swarm_check_data_file(swarm) != P2P_OK)
         return P2P_OK;
     snprintf(spec, sizeof spec, "%.3s:%s:%s", is_array ? data : "csv", self->reading + 1, file);
     return p2p_swarm_set_data_file(swarm, spec);

@@ -47,8 +47,9 @@ typedef struct {
     web_page page;
     int log_level; /* a p2p_log_level, or -1 until the default has been chosen */
     bool json, allow_missing;
-    bool is_launched; /* a launcher gives the rank, and the node makes its key */
-    bool is_quiet;    /* only warnings and errors are printed, because rank 0 reports the run */
+    bool has_own_settings; /* this command has written the configuration, with the files that its operator named */
+    bool is_launched;      /* a launcher gives the rank, and the node makes its key */
+    bool is_quiet;         /* only warnings and errors are printed, because rank 0 reports the run */
     node_launch launch;
     const char *remedy; /* advice to log after a long wait for a site that does not rejoin; NULL: none */
 

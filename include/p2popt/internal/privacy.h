@@ -6,7 +6,7 @@
  * the swarm configuration cannot override them. `limits` is either "none" or a list of the following options, shown
  * with their defaults:
  *
- *     rows=11                 minimum number of rows at this site
+ *     rows=11                 minimum number of rows at this site, and in a minibatch
  *     sites=1                 minimum number of sites
  *     level-rows=3            minimum number of rows for each level that occurs at this site
  *     allow-identifiers=no    send categories that seem to identify people; "none" does not imply yes
@@ -28,6 +28,9 @@ extern "C" {
 
 /** Return whether the settings declare that all nodes share a data file other than a bundled sample. */
 P2P_API int p2p_swarm_shares_user_file(const p2p_swarm *swarm);
+
+/** Fail with P2P_EINVAL if the configuration file names a data file outside its folder, and the operator has not. */
+P2P_API p2p_status p2p_swarm_check_data_file(const p2p_swarm *swarm);
 
 /** The result of p2p_node_disclose. The caller must set `size`. */
 typedef struct {

@@ -116,6 +116,9 @@ P2P_API p2p_status p2p_swarm_weights(const p2p_swarm *swarm, const p2p_problem *
  */
 P2P_API p2p_status p2p_swarm_map_paths(p2p_swarm *self, p2p_path_fn *map, void *user);
 
+/** Let a configuration that this process's own user has written name files outside its folder. */
+P2P_API void p2p_swarm_trust_paths(p2p_swarm *self);
+
 /** Return a node's endpoint, or NULL if it has none. */
 P2P_API const char *p2p_swarm_endpoint(const p2p_swarm *self, size_t rank);
 

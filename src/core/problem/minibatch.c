@@ -36,6 +36,17 @@ permutation_of(p2p_problem *self, uint64_t seed, uint32_t node, uint32_t epoch)
     return self->permutation;
 }
 
+p2p_status
+p2pi_batch_check(size_t size, size_t rows_min)
+{
+    if (size == 0 || size >= rows_min)
+        return P2P_OK;
+    return p2p_fail(P2P_EINVAL,
+                    "the gradient of a minibatch of %zu can identify a person: expected a batch of at least %zu "
+                    "rows, or start that node with `limits` rows=%zu",
+                    size, rows_min, size);
+}
+
 /* A count of 0 means all samples. Shuffling uses one permutation per epoch, and drops the incomplete last batch. */
 p2p_status
 p2p_problem_batch(p2p_problem *self, const p2p_batch *batch, uint64_t seed, uint32_t node, uint32_t t, size_t *idx,
@@ -49,6 +60,7 @@ p2p_problem_batch(p2p_problem *self, const p2p_batch *batch, uint64_t seed, uint
         return P2P_OK;
     if (m == 0)
         return p2p_fail(P2P_EINVAL, "problem \"%s\": batch of %zu: it has no samples to draw from", self->spec, size);
+    P2P_TRY(p2pi_batch_check(size, self->batch_min));
     if (size > m && batch->shuffle)
         return p2p_fail(P2P_EINVAL,
                         "problem \"%s\": batch of %zu by shuffle: expected at most the node's %zu samples",

@@ -67,6 +67,7 @@ struct p2p_swarm {
     char *peer_records_file;   /* where signed peer records are saved; NULL: none */
     uint64_t tensor_names;     /* see p2p_swarm_set_tensor_names */
     bool is_launched;          /* a launcher has started the nodes, so they connect without a proxy */
+    bool confines_paths;       /* the file may name only files in its own folder (swarm_folder.h) */
     p2pi_layout *layout;       /* once built, the configuration is fixed */
 };
 

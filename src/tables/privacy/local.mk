@@ -1,6 +1,7 @@
 libinternal_la_SOURCES += \
 	%D%/disclosure.c %D%/disclosure.h \
 	%D%/site_consent.c %D%/site_consent.h \
+	%D%/hidden_names.c %D%/hidden_names.h \
 	%D%/site_limits.c %D%/site_limits.h \
 	%D%/sent_log.h
 

@@ -317,7 +317,7 @@ def restart():
             site.start()
             site.says("resumes its run")
         c.start(
-            *"node --swarm t-model/swarm.yaml --key t-model/site.cert --output t-model --allow-disclosure".split()
+            *"node --swarm t-model/swarm.yaml --key t-model/site.cert --output t-model --allow-disclosure t.csv".split()
         )
         have_model(a, b, c)
         b.start()

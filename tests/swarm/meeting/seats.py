@@ -121,7 +121,7 @@ class Site:
     def restart(self, *options):
         self.kill()
         words = "node --swarm m/swarm.yaml --key m/site.cert --output m --control m/control --allow-disclosure"
-        self.start(*words.split(), *options)
+        self.start(*words.split(), *options, "t.csv")
 
     def model(self):
         """The file is absent for a moment while the model of another service is moved aside."""
