@@ -472,13 +472,14 @@ enum { P2P_MEAN_MAX = 4096 };
  * identical results unless a node fails in the meantime.
  *
  * If the aggregator tolerates f Byzantine nodes, the result is a trimmed mean without the f lowest and f highest
- * values. If no more than 2 f nodes contribute, the node leaves the values unchanged and logs a warning.
+ * values.
  *
  * @param values `count` numbers between -1e150 and 1e150.
  * @param count from 1 to P2P_MEAN_MAX, and the same at all nodes.
  * @return P2P_OK; P2P_EAGAIN if the result is not ready, so let the node run and call again; P2P_EINVAL if an
  *     argument is out of range or the run has ended; P2P_ENOTSUP in a Byzantine-robust run on a graph that is not
- *     complete; P2P_ENOMEM.
+ *     complete; P2P_ETIMEDOUT if no more than 2 f nodes have contributed, which leaves the values unchanged and lets
+ *     the run continue; P2P_ENOMEM.
  */
 P2P_API p2p_status p2p_node_mean(p2p_node *self, double *values, size_t count);
 

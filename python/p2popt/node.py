@@ -426,6 +426,7 @@ class Node:
             InvalidArgument: a value is not finite, the sizes differ between nodes, `layer` was already called for
                 this gradient, or the run has ended.
             NotSupported: the swarm has a straggler timeout, or a robust aggregator on a graph that is not complete.
+            Timeout: in a swarm that tolerates f Byzantine nodes, at most 2 f have contributed. The run continues.
         """
         result, missing = np.array(values, np.float64, order="C"), set()
         for start in range(0, result.size, lib.P2P_MEAN_MAX):

@@ -17,7 +17,7 @@ check "a SIGHUP does not revive a node after SIGTERM" seats hangup_after_termina
 check "a new column or level is refused, and the swarm goes on" seats other_columns
 check "a removed key stays removed after a restart" seats removal
 check "edited keys are refused, and a new ticket replaces a stolen key" seats stolen_key
-check "a member that is cut off names the remedy" seats cut_off
+check "a swarm that a removal has disconnected publishes no model, and names the remedy" seats cut_off
 check "a power cut keeps the model, and a new name founds the service again" seats power_cut
 check "a member behind NAT finds neighbours that have left and returned" seats reboot_before_nat
 check "a bad table or address ends no other site" seats bad_site

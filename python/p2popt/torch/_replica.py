@@ -13,7 +13,7 @@ from typing import Any, Callable
 import torch
 
 from .._library import lib
-from ..errors import NotSupported, RunEnded
+from ..errors import NotSupported, RunEnded, Timeout
 from ..node import Node
 from ..swarm import Swarm, canonical_spec
 from ..verdict import warn_unless_converged
@@ -357,7 +357,8 @@ class Replica:
         learning rate.
         """
         if not self._correction:
-            self.node.mean(0, quiet=True)
+            with contextlib.suppress(Timeout):  # the mean is only a barrier
+                self.node.mean(0, quiet=True)
             return False
         self._loss = None
         self.finish()

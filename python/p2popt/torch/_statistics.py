@@ -11,7 +11,7 @@ from typing import Any
 import numpy as np
 import torch
 
-from ..errors import NotSupported
+from ..errors import NotSupported, Timeout
 from ..node import Node
 from ._batch_norm import BatchNorms
 from ._buffers import KEEP_LOCAL, UNEQUAL_SHAPES, is_continuous, is_placeholder
@@ -27,6 +27,14 @@ def _is_statistic(buffer: torch.Tensor) -> bool:
     return buffer.is_floating_point() and sum(n > 1 for n in buffer.shape) <= 1 and bool(buffer.isfinite().all())
 
 
+def _mean_or_zeros(node: Node, values: np.ndarray) -> np.ndarray:
+    """If a robust swarm has too few nodes for a mean, nobody's contribution counts, and the next round tries again."""
+    try:
+        return node.mean(values, quiet=True)
+    except Timeout:
+        return np.zeros_like(values)
+
+
 def _weighted_mean(node: Node, values: np.ndarray, contributes: bool, flag: bool = False) -> tuple[bool, bool]:
     """Average in place. Return whether all values have a mean, and whether any node has set the flag.
 
@@ -35,7 +43,7 @@ def _weighted_mean(node: Node, values: np.ndarray, contributes: bool, flag: bool
     has_mean, is_flagged = True, False
     for piece in np.split(values, range(Node.MEAN_MAX - 2, values.size, Node.MEAN_MAX - 2)):
         valid = contributes and bool(np.isfinite(piece).all())
-        mean = node.mean(np.append(piece if valid else np.zeros_like(piece), [valid, flag]), quiet=True)
+        mean = _mean_or_zeros(node, np.append(piece if valid else np.zeros_like(piece), [valid, flag]))
         if mean[-2] > 0:
             piece[:] = mean[:-2] / mean[-2]
         has_mean, is_flagged = has_mean and mean[-2] > 0, is_flagged or mean[-1] > 0
@@ -133,7 +141,7 @@ class Statistics:
             if name in changed:
                 shape = self._buffer(name).shape
                 row[: 2 + len(shape)] = 1, len(shape), *shape
-        for name, own, (share, *sums) in zip(self._places, votes, node.mean(votes, quiet=True)):
+        for name, own, (share, *sums) in zip(self._places, votes, _mean_or_zeros(node, votes)):
             if share == 0:
                 continue
             mean = np.divide(sums, share)

@@ -3,11 +3,13 @@
 
 #include "core/base/fail.h"
 #include "core/swarm/configuration.h"
+#include "core/swarm/seats.h"
 #include "core/swarm/site_graph.h"
 #include "core/transport/endpoint.h"
 #include "core/wire/hello.h"
 
 #include <p2popt/internal/swarm_details.h>
+#include <p2popt/internal/verdict_record.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -155,6 +157,20 @@ p2pi_layout_tree(const p2p_topology *topology, const unsigned char *missing, uin
             }
     }
     return tail;
+}
+
+bool
+p2pi_layout_is_disconnected(const p2p_swarm *swarm)
+{
+    unsigned char is_empty[P2P_SEATS_MAX];
+    uint32_t parent[P2P_SEATS_MAX], queue[P2P_SEATS_MAX];
+    const size_t members = p2pi_seats_members(swarm);
+
+    if (swarm->values.seats == 0 || members == 0)
+        return false;
+    for (size_t seat = 0; seat < (size_t)swarm->values.seats; seat++)
+        is_empty[seat] = p2pi_seats_is_empty(swarm, seat);
+    return p2pi_layout_tree(swarm->layout->topology, is_empty, parent, queue) < members;
 }
 
 static p2p_status

@@ -6,6 +6,8 @@
 #include <p2popt/swarm.h>
 #include <p2popt/topology.h>
 
+#include <stdbool.h>
+
 #define P2PI_CUT_OFF UINT32_MAX
 
 typedef struct {
@@ -29,6 +31,9 @@ void p2pi_layout_destroy(p2pi_layout **self);
  */
 size_t p2pi_layout_tree(const p2p_topology *topology, const unsigned char *missing, uint32_t *parent,
                         uint32_t *queue);
+
+/** Returns true if empty seats leave the members without a path to each other. The layout must exist. */
+bool p2pi_layout_is_disconnected(const p2p_swarm *swarm);
 
 /** Returns the endpoint of the relay that an edge uses, or NULL. It is that of the lower rank, if both have one. */
 const char *p2pi_swarm_relay_between(const p2p_swarm *swarm, size_t i, size_t j);

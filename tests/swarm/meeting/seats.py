@@ -424,8 +424,11 @@ def stolen_key():
 
 
 def cut_off():
-    """Removing site 2 from the path 0-1-2-3 disconnects site 3, which both parts must report."""
-    sites = start_swarm(2, "--max-nodes", "4", "--topology", "path", *SERVICE)
+    """Removing site 2 from the path 0-1-2-3 disconnects site 3, so that neither part may publish a model.
+
+    The larger part has a majority. It resumes once site 3 is removed too.
+    """
+    sites = start_swarm(2, "--max-nodes", "4", "--topology", "path", "--return-timeout", "1s", *SERVICE)
     for rank in 2, 3:
         reach_optimum(sites)
         sites.append(Site(f"s{rank}"))
@@ -435,6 +438,10 @@ def cut_off():
     sites[0].says("cut off from the members 3")
     sites[3].says("cut off from the members 0-1")
     assert "new ticket" in sites[3].log()
+    until(lambda: "removals have disconnected" in sites[0].log() or len(sites[0].model()["members"]) == 2)
+    assert len(sites[0].model()["members"]) == 4, "a part of the swarm has published its own optimum"
+    assert sites[0].run("admit", "m", "--remove", "s3")[0] == 0
+    reach_optimum(sites[:2])
 
 
 def renew_models(sites):

@@ -343,19 +343,21 @@ START_TEST(a_mean_does_not_wait_for_one_silent_node)
 }
 END_TEST
 
-/* A trimmed mean needs 2 f + 1 = 3 values, so node 0 keeps its own. */
-START_TEST(a_mean_of_too_few_nodes_ends_with_a_warning)
+/* A trimmed mean needs 2 f + 1 = 3 values. */
+START_TEST(a_mean_of_too_few_nodes_fails)
 {
     double values[] = { 3, 4 };
+    p2p_status st;
 
     begin(KEYS(ROBUST));
     for (size_t i = 2; i < N; i++)
         p2pi_sim_run_kill(run, i);
     ck_assert_int_eq(p2pi_machine_mean(node(1), &values[1], 1), P2P_EAGAIN);
-    while (p2pi_machine_mean(node(0), &values[0], 1) != P2P_OK)
+    while ((st = p2pi_machine_mean(node(0), &values[0], 1)) == P2P_EAGAIN)
         step();
+    ck_assert_int_eq(st, P2P_ETIMEDOUT);
+    ck_assert_ptr_nonnull(strstr(p2p_last_error(), "only 2 of the 3 required contributions"));
     ck_assert_double_eq(values[0], 3);
-    ck_log(&out, "node 0: a mean received only 2 of the 3 required contributions");
 }
 END_TEST
 
@@ -474,7 +476,7 @@ requests_suite(void)
     tcase_add_test(tc, checkpoints_have_the_kept_data);
     tcase_add_loop_test(tc, means_reach_all_nodes, 0, KINDS);
     tcase_add_test(tc, a_mean_does_not_wait_for_one_silent_node);
-    tcase_add_test(tc, a_mean_of_too_few_nodes_ends_with_a_warning);
+    tcase_add_test(tc, a_mean_of_too_few_nodes_fails);
     tcase_add_loop_test(tc, lost_contributions_are_repeated, 0, 2);
     tcase_add_loop_test(tc, all_of_it_works_on_sockets, 0, 2);
     suite_add_tcase(suite, tc);

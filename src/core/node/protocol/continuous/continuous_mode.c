@@ -252,11 +252,24 @@ p2pi_continuous_has_one_member(const p2pi_machine *self)
 /* ---- publishing converged models */
 
 /*
- * Convergence checks repeat indefinitely, so a verdict is logged only when it changes. `is_outvoted` means that at
- * least half of the members were missing from the check, so its model is not published.
+ * Returns why the model of a check must not be published, or NULL. Members that a removal has cut off are running and
+ * will not return by themselves, so even a majority would go on publishing the optimum of the wrong problem.
  */
+static const char *
+objection_to(const p2pi_machine *self, const p2p_verdict_record *verdict)
+{
+    if (verdict->missing == 0 || self->continuous.allows_minority)
+        return NULL;
+    if (p2pi_layout_is_disconnected(self->node.swarm))
+        return "removals have disconnected the swarm, so remove the members that are cut off and invite them again";
+    if (2 * verdict->missing >= verdict->nodes)
+        return "a new one requires more than half of the members, or `allow_missing`";
+    return NULL;
+}
+
+/* Convergence checks repeat indefinitely, so a verdict is logged only when it changes. */
 static void
-log_if_changed(p2pi_machine *self, const p2p_verdict_record *verdict, bool is_outvoted)
+log_if_changed(p2pi_machine *self, const p2p_verdict_record *verdict, const char *objection)
 {
     p2p_verdict_record *last = &self->continuous.verdict;
 
@@ -265,25 +278,22 @@ log_if_changed(p2pi_machine *self, const p2p_verdict_record *verdict, bool is_ou
         return;
     *last = *verdict;
     p2pi_node_log(&self->node, P2P_LOG_NOTICE, "%s", p2p_verdict_describe(verdict).s);
-    if (is_outvoted && verdict->outcome != P2P_NOT_CONVERGED)
-        p2pi_node_log(&self->node, P2P_LOG_WARNING,
-                      "keeping the latest converged model: a new one requires more than half of the members, or "
-                      "`allow_missing`");
+    if (objection != NULL && verdict->outcome != P2P_NOT_CONVERGED)
+        p2pi_node_log(&self->node, P2P_LOG_WARNING, "keeping the latest converged model: %s", objection);
 }
 
 /*
- * Accept and save the checked point x if it has converged and, unless a minority is allowed, covers most of the
- * sites. Returns true if so.
+ * Accept and save the checked point x if it has converged and covers enough sites. Returns true if so.
  */
 bool
 p2pi_continuous_publish(p2pi_machine *self, p2p_view x, const p2p_verdict_record *verdict)
 {
-    const bool is_outvoted = 2 * verdict->missing >= verdict->nodes && !self->continuous.allows_minority;
+    const char *objection = objection_to(self, verdict);
 
-    log_if_changed(self, verdict, is_outvoted);
+    log_if_changed(self, verdict, objection);
     if (verdict->outcome != P2P_NOT_CONVERGED)
         self->continuous.unsolved_hops = self->continuous.stuck_after = 0;
-    if (verdict->outcome == P2P_NOT_CONVERGED || is_outvoted)
+    if (verdict->outcome == P2P_NOT_CONVERGED || objection != NULL)
         return false;
     self->continuous.published_after = self->node.now - self->clock.started;
     if (self->node.has_saved_startup) {
