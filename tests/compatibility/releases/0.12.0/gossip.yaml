@@ -11,11 +11,11 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "A^o%45$NqxG[gqMh*[WkQPp^vJS?@>Hd1K#x)&-H"
-    signing-key: "1IF1=hM)8[yk74po:m#OtwuhN2J6yk>)v*%tCusC"
+    key: "Mc!Y5]zLE5yk(//AdT3.([5hE7qF4-xj$(Ok-xn<"
+    signing-key: "qObdLS]eE61*4:JCr5(=2H>>*I:3Z=yAFksh?7El"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "NMIp4XN1=4f{bD/BV/FQpA5eQ&If#*wz/R@UtH93"
-    signing-key: "[wRC[R9QAI+*E^dJV>5Nj2zyKt{bWrZdtZ3T}BFC"
+    key: "lG7ZOHSIfxJc0?c[7nHdAoiS?vVVT$k#PH+=K[@W"
+    signing-key: "fg8PSaIJ>lC>v->8b[uvKu8I9Wg<q9MPLZe:UNR:"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "]W*CuGL>zLj-?P25=Mu2Nu.}LcRky)+a@2q<BrI5"
-    signing-key: ").)sL02.z)7h332{h$PL5r48vUS)LoK1OiOXY64]"
+    key: "8SoT#6O56I@y7JmRMV8R9KdYnV[8!9ThCId]nX>S"
+    signing-key: "-EH+xR>q@$q.+D=:7CUnNjQUl[FW@YiAwv=gVcQ!"

@@ -13,8 +13,8 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "Y6d!u(K1R3E^hd1B37R@QuCdz8UmFDD%WH4X)&]W"
-    signing-key: "<XU!TN=]{V{HlJk9*HIq@iVU84Pim#ygJRosf-2r"
+    key: "Vg{7HeZ7R)<1Y(Zv}<)Q@$uQfWEaI!5n#86&aPC$"
+    signing-key: ")9ftp^xf<Ua$=-Flu7(=[Uxt^u(8#UVhm5DZ{o}v"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "kK:5%LFuon]k{G*qmtE$mOnwzwf+$}NZ8z?qax%["
-    signing-key: "6v=33RRil:GTt+ze=Y!z0i$nc!{0FTu6{}pYEo-B"
+    key: "N+H$@nk8GctgK=!HlsbEMVR!@4}V/Fp7P{4xWF5l"
+    signing-key: "a2eZ0C57sf8I:b5Il7!)a}se$OAJ{Y8}xf)Cq532"

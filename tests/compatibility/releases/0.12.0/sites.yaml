@@ -19,11 +19,11 @@ columns: |2
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "87EwSK5Ya0*R4MiBAy3RN/KzE*!P^USXmHCmDgH7"
-    signing-key: "lF)5Y8x3(FK(CmFpAYv5?[51x/5BN:W1COw(GT8)"
+    key: "Qm$&:Vch7}mnUa<i$O+=[^>c7%59kJqSf}*MSF#o"
+    signing-key: "g>:C[zLbb[m2MSkB}R[q/*IM]zU%[<:8HN!9$=F["
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "3/Ax(ors)pW=DsULqNnnAa&!d<lAcr0Xj@h0i{FN"
-    signing-key: "-kHbYd<3pT4{+RYhj5LGeY2>LPlNHLw3<ltdI&[<"
+    key: "E8A-a8v$}{-@}d8LnxUr=%olXUy44TeL9K[0$Sso"
+    signing-key: "CwHeuW[w=UW.quP@73mJIJ]O6ZE6tXy?(eds)cu["
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "g!o+-@R>D}iYR:.wg+6lSHgF)wpj?7{7>q(i7]@E"
-    signing-key: "]baxB:-Fsie>8Pwe-j1ITK5Jaf#k.)Ox$%![rjF*"
+    key: "t+.FX3lOGD7W#fES:fwqk$=!-:7I^*U3O39Srp]}"
+    signing-key: "UmF&K3zo6m30UZ&zL+<ZA>#5*xqVptIKvDa[1mXQ"

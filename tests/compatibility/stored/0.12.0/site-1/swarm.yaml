@@ -9,7 +9,7 @@ shard: "own"
 rounds: unlimited
 connect-timeout: 14 d
 max-nodes: 3
-admission-key: "b:Nw/YKvmz]c+=xWtdRS^x#h{w7}av1-EaXBFQui 24ef2580edd88e4ddc18bf0f"
+admission-key: "}wSM[6<SuF6aQ^$/a1PMvj%vEi3]YY{G&Km>7ztk c6564589ed8d476e56ed10e5"
 
 # The columns that each site's data set must contain.
 columns: |2
@@ -23,9 +23,9 @@ columns: |2
 nodes:
   - name: "a"
     endpoint: "tcp://127.253.0.1:5600"
-    key: "QUEUX0MIr#W3M/T>5rV^S-jp#M:RYZ{{@K%PmCPV"
-    signing-key: "b:Nw/YKvmz]c+=xWtdRS^x#h{w7}av1-EaXBFQui"
+    key: "}ap]tOVZSqDXZKh3prG&2m-MmBX30P&K<WV34w9+"
+    signing-key: "}wSM[6<SuF6aQ^$/a1PMvj%vEi3]YY{G&Km>7ztk"
   - name: "b"
     endpoint: "tcp://127.253.0.1:5601"
-    key: "d>+cvc3Gin/QC%*0z)U6q.-s]*2g1P?>q?w*^(>%"
-    signing-key: "la26ZCwVYwBl<lr8}3X:R)W)@Ah3RM-sM(<j1w(]"
+    key: "urT#fKH&a0o!B(6mux8.iJj2l]].xBZb[]905Od/"
+    signing-key: "XQICT/de?w)kj!/8el&JSWt@0HYG@tvjG@7s#*-#"

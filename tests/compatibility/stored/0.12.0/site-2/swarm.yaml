@@ -9,7 +9,7 @@ shard: "own"
 rounds: unlimited
 connect-timeout: 14 d
 max-nodes: 3
-admission-key: "b:Nw/YKvmz]c+=xWtdRS^x#h{w7}av1-EaXBFQui 24ef2580edd88e4ddc18bf0f"
+admission-key: "}wSM[6<SuF6aQ^$/a1PMvj%vEi3]YY{G&Km>7ztk c6564589ed8d476e56ed10e5"
 
 # The columns that each site's data set must contain.
 columns: |2
@@ -23,13 +23,13 @@ columns: |2
 nodes:
   - name: "a"
     endpoint: "tcp://127.253.0.1:5600"
-    key: "QUEUX0MIr#W3M/T>5rV^S-jp#M:RYZ{{@K%PmCPV"
-    signing-key: "b:Nw/YKvmz]c+=xWtdRS^x#h{w7}av1-EaXBFQui"
+    key: "}ap]tOVZSqDXZKh3prG&2m-MmBX30P&K<WV34w9+"
+    signing-key: "}wSM[6<SuF6aQ^$/a1PMvj%vEi3]YY{G&Km>7ztk"
   - name: "b"
     endpoint: "tcp://127.253.0.1:5601"
-    key: "d>+cvc3Gin/QC%*0z)U6q.-s]*2g1P?>q?w*^(>%"
-    signing-key: "la26ZCwVYwBl<lr8}3X:R)W)@Ah3RM-sM(<j1w(]"
+    key: "urT#fKH&a0o!B(6mux8.iJj2l]].xBZb[]905Od/"
+    signing-key: "XQICT/de?w)kj!/8el&JSWt@0HYG@tvjG@7s#*-#"
 
 # The signed peer records that filled or emptied seats. See p2popt-membership(7).
 cards: |
-  91ca19ff4c29ad4d71c9671f915599413cc391cd465d611213061bfdc00ee82c0c5888b1e95a5b0c132bbe43705323bc8f21c6c48342a2a45e34c63cf12c6001 2 1 5TFhkiVTxDR!7b@oZEhFKIl-ovAGi.W/)GeVNvW} X72KiG68Q8b4{%bA4D)(<Yw}iT)L+X/7oyPChs20 tcp://127.253.0.1:5602 c
+  6ad0e6088a3f54c2aec7d3a55908a8e1443c23983f90db8678b925566cf47fd609c00f755a80f91b833171dc0e6fbcd9b76dbe2ec28bbf61fef17198af7be908 2 1 qCqXi>xN^*qByss[n1$#<}QqQo>9p@HWELCRcc?h O5uZPT:=fR&Pk49Psy/l&a&+0}QyiRClA}J1o>5K tcp://127.253.0.1:5602 c
