@@ -95,4 +95,31 @@ disclosure() {
 }
 check "the dry run lists the slopes, and two rows have none" disclosure
 
+rare_label() {
+    tables 1 1 && awk -F, -v OFS=, 'NR > 1 { $4 = NR == 2 ? 1.5 : 0 } 1' 0/t.csv >rare.csv && cp rare.csv 0/t.csv &&
+        configure --problem least-squares && (node 0 t.csv --dry-run) >sent && grep '"glucose"' sent && ! grep '"glucose".*slope' sent
+}
+check "nor does a label that differs in one row" rare_label
+
+# pooled HEADER ROW [OPTION]: fit three sites, whose rows this awk expression gives from u, e and odd (the last site).
+pooled() {
+    awk 'function draw() { seed = seed * 16807 % 2147483647; return 2 * seed / 2147483647 - 1 }
+        BEGIN {
+            seed = 777; OFS = ";"; print "'"$1"';y;site"
+            for (j = 0; j < 450; j++) { u = draw(); e = draw(); odd = j % 3 == 2; print '"$2"', j % 3 }
+        }' >pooled.csv
+    "$P2POPT" run --data "csv:label=y$3:pooled.csv" --shard column:site --nodes 3 --problem least-squares --transport sim \
+        2>pooled.err
+}
+check "a site may cover other years" pooled year '2010 + 8 * odd + 2 * u, 5 + u + e'
+check "its prices may be five times as high" pooled area '100 + 50 * u, (2 + 8 * odd) * (100 + 50 * u) * (1 + e / 5)'
+check "a text column may explain its labels" \
+    pooled 'fuel;heat' 'odd ? "gas" : "oil", 100 + 50 * odd + 5 * u * (1 + odd), 30 + 1.5 * u * (1 + odd) + e'
+
+kelvin() {
+    ! pooled t,x '20 + 273.15 * odd + 5 * u, 5 + 3 * u + e' && said pooled.err 'differs=(t,x)' &&
+        pooled t,x '20 + 273.15 * odd + 5 * u, 5 + 3 * u + e' ',differs=(t,x)'
+}
+check "kelvin is refused, with a remedy that works for a name with a comma" kelvin
+
 plan

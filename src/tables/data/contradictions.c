@@ -26,8 +26,8 @@ static const double REDUCTION_MIN = 10;
 static const double SIGNIFICANT = 9;
 /* Another unit changes the magnitude by at least this factor, and the spread by the same within FACTOR_SLACK. */
 static const double FACTOR_MIN = 1.6, FACTOR_SLACK = 2;
-/* Sites often differ in their labels by a factor, so a label needs a larger one, or means this many spreads apart. */
-static const double LABEL_FACTOR_MIN = 8, LABEL_SHIFT_MIN = 2;
+/* Sites often differ in their labels by a factor, as cities do in their prices, so a label needs a larger one. */
+static const double LABEL_FACTOR_MIN = 8;
 /* Beyond this ratio of the labels' spreads, the site differs in more than a feature's unit, as at another Poisson rate. */
 static const double LABEL_SPREAD_MAX = 1.5;
 /*
@@ -38,8 +38,10 @@ static const double LABEL_SPREAD_MAX = 1.5;
 static const double SITE_EFFECT_SHARE = 0.25, LEVEL_LOSS_MAX = 4;
 /* The share of the rows by which the frequency of a code may differ between sites after a swap. */
 static const double SHARE_SLACK = 0.2;
-/* Another origin, as of kelvin, moves the mean by this many standard deviations. */
+/* Another origin, as of degrees Fahrenheit, moves the mean by this many standard deviations. */
 static const double SHIFT_MIN = 4;
+/* Sites also cover other years or places, so a shift without a factor counts only if it is that of kelvin. */
+static const double KELVIN = 273.15;
 /* The other sites agree if their total and within-site spreads are at most these multiples of their mean spread. */
 static const double TOTAL_SPREAD_MAX = 1.5, WITHIN_SPREAD_MAX = 1.2;
 /* The others' part of a sum is lost in rounding errors below this fraction. */
@@ -59,6 +61,7 @@ typedef struct {
 typedef struct {
     const p2pi_profile_fit *own, *all;
     double noise_here, noise_elsewhere; /* residual variances */
+    bool has_own_level;
     size_t count;
     column_pair of[1 + P2PI_FIT_FEATURES_MAX];
 } site_pair;
@@ -220,13 +223,15 @@ apparent_unit(const site_pair *s, size_t k, bool has_other_codes)
     if (is_confirmed(c) || !(c->here.within > 0 && c->others.within > 0) || !others_agree(c))
         return 0;
     const double ratio = c->here.within / c->others.within;
-    const double shift = fabs(c->here.mean - c->others.mean) / fmax(c->here.within, c->others.within);
+    const double shift = fabs(c->here.mean - c->others.mean), spread = fmax(c->here.within, c->others.within);
+    const bool has_origin = fold(ratio) >= FACTOR_MIN || fabs(shift - KELVIN) < SHIFT_MIN * spread;
+    const bool is_shifted = shift >= SHIFT_MIN * spread && has_origin;
 
-    if (k == 0 && (!s->all->has_measured_label || (fold(ratio) < LABEL_FACTOR_MIN && shift < LABEL_SHIFT_MIN)))
+    if (k == 0 && (!s->all->has_measured_label || fold(ratio) < LABEL_FACTOR_MIN))
         return 0;
     if (is_rescaled(c))
         return ratio;
-    if (k == 0 || !(shift >= SHIFT_MIN || (has_other_codes && c->all->tally_count == c->own->tally_count + 1)))
+    if (k == 0 || !(is_shifted || (has_other_codes && c->all->tally_count == c->own->tally_count + 1)))
         return 0;
     return fold(ratio) >= FACTOR_MIN ? ratio : 1;
 }
@@ -258,6 +263,36 @@ is_evidence(const site_pair *s, const site_conversion *tested, size_t k)
     if (tested->factors[0] != 0)
         return square(elsewhere.value) >= SIGNIFICANT * elsewhere.variance;
     return tested->factors[k] != 0;
+}
+
+/* Returns true if the site differs in a feature that has no slope, because it is text or constant within the sites. */
+static bool
+has_unfitted_difference(const column_pair *c)
+{
+    if (isfinite(c->slope_here.variance) || isfinite(c->slope_elsewhere.variance))
+        return false;
+    if (c->own->level_count == 0)
+        return fabs(c->here.mean - c->others.mean) > SHARE_SLACK * c->others.total;
+    for (size_t j = 0; j < c->own->level_count && j < c->own->tally_count; j++) {
+        const size_t same = p2pi_profile_find_level(c->all, c->own, j);
+        const double rows = (double)c->own->tallies[j].rows;
+
+        if (same >= c->all->tally_count)
+            return true;
+        if (rows / c->here.count - ((double)c->all->tallies[same].rows - rows) / c->others.count > SHARE_SLACK)
+            return true;
+    }
+    return false;
+}
+
+/* The mean label is no evidence if the model has a term that can explain it. */
+static bool
+has_own_level(const site_pair *s)
+{
+    for (size_t k = 1; k < s->count; k++)
+        if (has_unfitted_difference(&s->of[k]))
+            return true;
+    return s->all->has_own_level;
 }
 
 /*
@@ -292,7 +327,7 @@ level_misfit(const site_pair *s, const site_conversion *how)
 static misfit
 misfit_after(const site_pair *s, const site_conversion *how, const site_conversion *tested)
 {
-    misfit m = s->all->has_own_level ? (misfit){ 0 } : level_misfit(s, how);
+    misfit m = s->has_own_level ? (misfit){ 0 } : level_misfit(s, how);
 
     for (size_t k = 1; k < s->count; k++) {
         const estimate here = converted_slope(s, how, k), elsewhere = s->of[k].slope_elsewhere;
@@ -377,6 +412,7 @@ p2pi_contradictions_find(p2pi_differences *out, const p2pi_profile *site, uint32
 
     if (!pair_up(&s, site, sum))
         return;
+    s.has_own_level = has_own_level(&s);
     for (uint32_t k = 0; k < s.count; k++) {
         s.of[k].unit =
             apparent_unit(&s, k, p2pi_differences_has(out, (p2pi_difference){ k, P2PI_DIFFERS_LEVELS, rank }));

@@ -75,6 +75,7 @@ append_column(char text[P2PI_NOTICE_MAX], const char *name, uint32_t column)
 p2p_status
 p2pi_contradiction_refuse(const p2pi_difference *contradiction, const char *column, const char *site)
 {
+    const bool is_enclosed = column != NULL && strpbrk(column, ",/:") != NULL;
     char text[P2PI_NOTICE_MAX] = "";
 
     append_column(text, column, contradiction->column);
@@ -84,9 +85,9 @@ p2pi_contradiction_refuse(const p2pi_difference *contradiction, const char *colu
     return p2p_fail(
         P2P_EREFUSED,
         "%s fits the other sites only %s: correct its data, or confirm a real difference with the data "
-        "option differs=%.64s",
+        "option differs=%s%.64s%s",
         text, contradiction->kind == P2PI_CONTRADICTS_CODES ? "with its codes swapped" : "in other units or codes",
-        column != NULL ? column : "COLUMN");
+        is_enclosed ? "(" : "", column != NULL ? column : "COLUMN", is_enclosed ? ")" : "");
 }
 
 static const p2p_column *
@@ -187,12 +188,12 @@ p2pi_differences_explain(const p2pi_differences *self, size_t i, const p2p_schem
             "has different levels or codes from the other sites: check their spelling and meaning",
         [P2PI_DIFFERS_CONSTANT] = "has the same value in all rows, unlike the other sites",
         [P2PI_DIFFERS_CLASSES] = "has a class much more or less often than the other sites: check for swapped codes",
-        [P2PI_DIFFERS_UNITS] = "has values of a different magnitude from the other sites: check the units and the "
-                               "codes for missing values",
+        [P2PI_DIFFERS_UNITS] = ("has values of a different magnitude from the other sites: check the units and the "
+                                "codes for missing values"),
         [P2PI_DIFFERS_GROUPS] =
             "the magnitude of the values differs between sites: check the units and the codes for missing values",
-        [P2PI_DIFFERS_ALONE] = "has values that too few other sites have, so their coefficient is not protected: an "
-                               "attacker can set it",
+        [P2PI_DIFFERS_ALONE] = ("has values that too few other sites have, so their coefficient is not protected: an "
+                                "attacker can set it"),
         [P2PI_DIFFERS_EXCLUDED] = "fits the other sites only in other units or codes, so it counts as a faulty site",
     };
     const p2pi_difference *d = &self->of[i];

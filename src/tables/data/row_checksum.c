@@ -20,10 +20,22 @@ p2pi_row_checksum_begin(p2pi_row_checksum *out, const p2pi_table *table, p2pi_ar
     return P2P_OK;
 }
 
+/* A program that saves a file again may change the last digits of a number, or the sign of 0, so 24 bits count. */
+static void
+stir_rounded(uint64_t *digest, double value)
+{
+    enum { DROPPED_BITS = 28 };
+    const double plain = value + 0.0;
+    uint64_t bits;
+
+    memcpy(&bits, &plain, sizeof bits);
+    p2pi_stir(digest, (bits + (UINT64_C(1) << (DROPPED_BITS - 1))) >> DROPPED_BITS);
+}
+
 static void
 add_cell(struct p2pi_column_checksum *column, double value)
 {
-    p2pi_stir_number(&column->digest, value);
+    stir_rounded(&column->digest, value);
     if (value > column->largest)
         column->largest = value;
 }
@@ -37,13 +49,13 @@ p2pi_row_checksum_add(p2pi_row_checksum *self, const p2pi_record *row)
     self->rows++;
     add_cell(&self->columns[0], row->label);
     for (size_t i = 0; row->auxiliary != NULL && i < P2PI_AUXILIARIES; i++)
-        p2pi_stir_number(common, row->auxiliary[i]);
+        stir_rounded(common, row->auxiliary[i]);
     for (size_t i = 0; i < row->count; i++)
         if (self->table != NULL)
             add_cell(&self->columns[i + 1], row->values[i]);
         else {
             p2pi_stir(common, row->columns != NULL ? row->columns[i] : i);
-            p2pi_stir_number(common, row->values[i]);
+            stir_rounded(common, row->values[i]);
         }
 }
 

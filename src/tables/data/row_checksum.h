@@ -1,5 +1,5 @@
 /*
- * A checksum of the first rows of a file, which identifies the data of a site. It depends on the values and on the
+ * A checksum of the first rows of a file, which identifies the data of a site. It depends on 7 digits of the values and on the
  * order of the rows, but not on the separator, the notation of numbers or the order of the columns of a table. It
  * detects mistakes, and does not resist an attacker.
  */

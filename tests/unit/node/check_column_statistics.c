@@ -238,12 +238,12 @@ START_TEST(fresh_sites_pool_their_columns_in_one_trip)
 }
 END_TEST
 
-/* Site 2, at the end of a path, begins with two rows and appends one before each of two restarts. The second file has another layout too. */
+/* Site 2, at the end of a path, begins with two rows and appends one before each of two restarts. The second file has another layout and a rounding error too. */
 START_TEST(all_sites_learn_of_appended_rows)
 {
     static const char *const edited[] = {
         "kind,time,town,dose\noak,2,Ulm,3\noak,1,Ulm,1\nash,1,Hof,2\n",
-        "dose;kind;time;town\n3,0;oak;2;Ulm\n1;oak;1;Ulm\n2;ash;1;Hof\n1;ash;2;Ulm\n"
+        "dose;kind;time;town\n3,0000000000000004;oak;2;Ulm\n1;oak;1;Ulm\n2;ash;1;Hof\n1;ash;2;Ulm\n"
     };
 
     describe_sites("topology=path", "standard");

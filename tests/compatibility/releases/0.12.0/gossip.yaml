@@ -11,11 +11,11 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "Mc!Y5]zLE5yk(//AdT3.([5hE7qF4-xj$(Ok-xn<"
-    signing-key: "qObdLS]eE61*4:JCr5(=2H>>*I:3Z=yAFksh?7El"
+    key: "gH01-s%+<9VIUZ[Q?MwcSUdANLEFWTR#PTP{#52-"
+    signing-key: "2rH(UQMPWREM>&vJAB/#l5Njf&:o-19])09M}cY]"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "lG7ZOHSIfxJc0?c[7nHdAoiS?vVVT$k#PH+=K[@W"
-    signing-key: "fg8PSaIJ>lC>v->8b[uvKu8I9Wg<q9MPLZe:UNR:"
+    key: "6d^(/6sq7$bQ>iobEV>s-XGT&ZuJ#a}VwQ[Er?wx"
+    signing-key: "z^>#x)2({O)q=*.TtEdT5J{fz8uV[]p2-[W8kWdg"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "8SoT#6O56I@y7JmRMV8R9KdYnV[8!9ThCId]nX>S"
-    signing-key: "-EH+xR>q@$q.+D=:7CUnNjQUl[FW@YiAwv=gVcQ!"
+    key: "4r%ePP[3t{nv?iYd-bUAw{t+*&4epH^-}BL9VXM#"
+    signing-key: "DKGYQC}s]vyB65HPRaiZlN)gwxABZ{b^UvfSHWuM"

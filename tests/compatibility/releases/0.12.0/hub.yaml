@@ -13,8 +13,8 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "Vg{7HeZ7R)<1Y(Zv}<)Q@$uQfWEaI!5n#86&aPC$"
-    signing-key: ")9ftp^xf<Ua$=-Flu7(=[Uxt^u(8#UVhm5DZ{o}v"
+    key: "!cgVjw(YAp+pyJ&{ZP>H]O%uzXw5B=Z6a.P^Sqly"
+    signing-key: "^d]4VBYdGHxqE9?s*=BD}3(&w/Mo#n{9sGkoecdv"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "N+H$@nk8GctgK=!HlsbEMVR!@4}V/Fp7P{4xWF5l"
-    signing-key: "a2eZ0C57sf8I:b5Il7!)a}se$OAJ{Y8}xf)Cq532"
+    key: ":dwx3*u?u%s[8Q2fe(yLTHE=Dp-}<i3T]tXbg/^d"
+    signing-key: "tR:z<}o29b(PN2M&ka.8nr%5C*}>MZu(MGgHND0p"

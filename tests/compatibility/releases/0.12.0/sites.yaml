@@ -19,11 +19,11 @@ columns: |2
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "Qm$&:Vch7}mnUa<i$O+=[^>c7%59kJqSf}*MSF#o"
-    signing-key: "g>:C[zLbb[m2MSkB}R[q/*IM]zU%[<:8HN!9$=F["
+    key: "ETzt&QJVY!78Q-e^/fWdMc/*cO{(4h2-X^d1x)0R"
+    signing-key: "PRp{aXl?jgHeA1?nY4vLS4%@yPCmf!%5&@vx(QI["
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "E8A-a8v$}{-@}d8LnxUr=%olXUy44TeL9K[0$Sso"
-    signing-key: "CwHeuW[w=UW.quP@73mJIJ]O6ZE6tXy?(eds)cu["
+    key: "SEE^]wO2UKwyZYk([Or-V3OC]<$ZAn-p3Oikw7PL"
+    signing-key: "KZw:a3c>rS1ZmSTOlVnD.Tja4t]tO+(!X{Xaa5<s"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "t+.FX3lOGD7W#fES:fwqk$=!-:7I^*U3O39Srp]}"
-    signing-key: "UmF&K3zo6m30UZ&zL+<ZA>#5*xqVptIKvDa[1mXQ"
+    key: "Nfh/{(I3k]OG-xflwKdcdRPO#bgC9F8dh8$x?6Ex"
+    signing-key: "o-GUwUL}Iz+iZb^C{UgmpdIQ6o@[2&uZZWZ53wD8"

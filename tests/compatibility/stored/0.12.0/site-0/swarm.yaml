@@ -9,7 +9,7 @@ shard: "own"
 rounds: unlimited
 connect-timeout: 14 d
 max-nodes: 3
-admission-key: "}wSM[6<SuF6aQ^$/a1PMvj%vEi3]YY{G&Km>7ztk c6564589ed8d476e56ed10e5"
+admission-key: "8Km?c*U2OAVvY[jEzDt^P[yQ#sL1:cJgank8K36a a4455b834bd3973332537d66"
 
 # The columns that each site's data set must contain.
 columns: |2
@@ -23,9 +23,9 @@ columns: |2
 nodes:
   - name: "a"
     endpoint: "tcp://127.253.0.1:5600"
-    key: "}ap]tOVZSqDXZKh3prG&2m-MmBX30P&K<WV34w9+"
-    signing-key: "}wSM[6<SuF6aQ^$/a1PMvj%vEi3]YY{G&Km>7ztk"
+    key: "rag00p}NvLukFixvtk(Yb-EAS9a1rDXc*BuRRmH^"
+    signing-key: "8Km?c*U2OAVvY[jEzDt^P[yQ#sL1:cJgank8K36a"
   - name: "b"
     endpoint: "tcp://127.253.0.1:5601"
-    key: "urT#fKH&a0o!B(6mux8.iJj2l]].xBZb[]905Od/"
-    signing-key: "XQICT/de?w)kj!/8el&JSWt@0HYG@tvjG@7s#*-#"
+    key: "I>sq{j%UCu+w{m36>%$TH9EK1W?9e[{gUGJLv2g%"
+    signing-key: "OaRr21>5i.ew@*DpD@)1AD$dDNw1jVLV#mQ5GFW]"

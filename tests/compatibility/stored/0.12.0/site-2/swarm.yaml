@@ -9,7 +9,7 @@ shard: "own"
 rounds: unlimited
 connect-timeout: 14 d
 max-nodes: 3
-admission-key: "}wSM[6<SuF6aQ^$/a1PMvj%vEi3]YY{G&Km>7ztk c6564589ed8d476e56ed10e5"
+admission-key: "8Km?c*U2OAVvY[jEzDt^P[yQ#sL1:cJgank8K36a a4455b834bd3973332537d66"
 
 # The columns that each site's data set must contain.
 columns: |2
@@ -23,13 +23,13 @@ columns: |2
 nodes:
   - name: "a"
     endpoint: "tcp://127.253.0.1:5600"
-    key: "}ap]tOVZSqDXZKh3prG&2m-MmBX30P&K<WV34w9+"
-    signing-key: "}wSM[6<SuF6aQ^$/a1PMvj%vEi3]YY{G&Km>7ztk"
+    key: "rag00p}NvLukFixvtk(Yb-EAS9a1rDXc*BuRRmH^"
+    signing-key: "8Km?c*U2OAVvY[jEzDt^P[yQ#sL1:cJgank8K36a"
   - name: "b"
     endpoint: "tcp://127.253.0.1:5601"
-    key: "urT#fKH&a0o!B(6mux8.iJj2l]].xBZb[]905Od/"
-    signing-key: "XQICT/de?w)kj!/8el&JSWt@0HYG@tvjG@7s#*-#"
+    key: "I>sq{j%UCu+w{m36>%$TH9EK1W?9e[{gUGJLv2g%"
+    signing-key: "OaRr21>5i.ew@*DpD@)1AD$dDNw1jVLV#mQ5GFW]"
 
 # The signed peer records that filled or emptied seats. See p2popt-membership(7).
 cards: |
-  6ad0e6088a3f54c2aec7d3a55908a8e1443c23983f90db8678b925566cf47fd609c00f755a80f91b833171dc0e6fbcd9b76dbe2ec28bbf61fef17198af7be908 2 1 qCqXi>xN^*qByss[n1$#<}QqQo>9p@HWELCRcc?h O5uZPT:=fR&Pk49Psy/l&a&+0}QyiRClA}J1o>5K tcp://127.253.0.1:5602 c
+  f2e1bec077595d116b94a5c193f6f1f44c31a53340200e77a192aa33adf9c121a4efbbd8fbba7f3c64f3136f380105e7b313a4716982f1ae599de090fc499805 2 1 :@P#X6s(Qn=y>T#(^8+v-p5+lHE${KDR%S9rXq8( Q:5NS3Mxbu6CQ(DXHf#yNR{CLAP*qaUXLJLCUHgf tcp://127.253.0.1:5602 c
