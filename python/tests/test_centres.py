@@ -141,21 +141,22 @@ def test_single_precision_cannot_hold_a_huge_intercept(offset, width):
     assert fit.verdict.outcome == "not converged"
 
 
-@pytest.mark.parametrize("offset, outcome, warnings", [(0, "converged", 0), (1.7e9, "stationary", 1)])
-def test_flat_directions_cause_a_warning(offset, outcome, warnings, caplog):
+@pytest.mark.parametrize("offset, outcome", [(0, "converged"), (1.7e9, "stationary")])
+def test_a_flat_direction_is_followed(offset, outcome):
     """Fit a line with a user-defined gradient, which is not centred. The offset makes its two columns nearly
     collinear.
     """
     X, y = np.vander(offset + np.arange(100.0), 2), 20 + np.sin(np.arange(100))
     jac = [lambda w, a=X[i::2], b=y[i::2]: a.T @ (a @ w - b) for i in range(2)]
-    assert p2popt.minimize(None, [0, 0], jac=jac, rounds=2000).verdict.outcome == outcome
-    assert caplog.text.count("centre any data") == warnings
+    result = p2popt.minimize(None, [0, 0], jac=jac, rounds=2000)
+    assert result.verdict.outcome == outcome
+    assert np.allclose(X @ result.x, np.polyval(np.polyfit(np.arange(100), y, 1), np.arange(100)), atol=1e-4)
 
 
-def test_a_decaying_solution_is_not_called_flat(caplog):
+def test_a_decaying_solution_succeeds():
     """The last entries are below the rounding errors, so the error is unknown, but the condition number is only 9."""
     matrix, load = 2.5 * np.eye(20) - np.eye(20, k=1) - np.eye(20, k=-1), np.eye(20)[0]
     gradients = [lambda x, share=share: matrix @ x - share * load for share in (0, 1, 2)]
     result = p2popt.minimize(None, np.zeros(20), jac=gradients, dtype="f32")
-    assert result.success and "flat" not in caplog.text
+    assert result.success and np.allclose(result.x, np.linalg.solve(matrix, load), atol=1e-4)
     assert abs(result.x - np.linalg.solve(matrix, load)).max() < 1e-5

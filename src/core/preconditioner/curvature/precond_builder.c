@@ -405,7 +405,7 @@ confirmed_curvature(space *s)
 
 /*
  * Returns an upper bound on the eigenvalues of the inverse matrix on the face, in the variables x / t.
- * Test: test_a_decaying_solution_is_not_called_flat.
+ * Test: test_a_decaying_solution_succeeds.
  */
 static double
 largest_stretch(const space *s)

@@ -67,7 +67,7 @@ measure_displacement(const p2pi_measurement *m, const p2pi_precond *next, p2p_vi
 /*
  * The scaled curvatures are about 1, so the rounding errors of x change the slope by about precision |d / t|. Nearly
  * collinear variables can have a minimum close to that limit, so the run continues until it is reached.
- * Tests: test_flat_directions_cause_a_warning, test_a_fit_with_a_large_offset_does_not_appear_unbounded.
+ * Tests: test_a_flat_direction_is_followed, test_a_fit_with_a_large_offset_does_not_appear_unbounded.
  */
 void
 p2pi_descent_ray_follow(p2pi_descent_ray *self, const p2pi_measurement *m, const p2pi_precond *next, p2p_view start)
