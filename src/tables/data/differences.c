@@ -76,6 +76,7 @@ p2p_status
 p2pi_contradiction_refuse(const p2pi_difference *contradiction, const char *column, const char *site)
 {
     const bool is_enclosed = column != NULL && strpbrk(column, ",/:") != NULL;
+    const char *opening = is_enclosed ? "(" : "", *closing = is_enclosed ? ")" : "";
     char text[P2PI_NOTICE_MAX] = "";
 
     append_column(text, column, contradiction->column);
@@ -87,7 +88,7 @@ p2pi_contradiction_refuse(const p2pi_difference *contradiction, const char *colu
         "%s fits the other sites only %s: correct its data, or confirm a real difference with the data "
         "option differs=%s%.64s%s",
         text, contradiction->kind == P2PI_CONTRADICTS_CODES ? "with its codes swapped" : "in other units or codes",
-        is_enclosed ? "(" : "", column != NULL ? column : "COLUMN", is_enclosed ? ")" : "");
+        opening, column != NULL ? column : "COLUMN", closing);
 }
 
 static const p2p_column *
