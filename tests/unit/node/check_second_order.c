@@ -98,8 +98,9 @@ inspect(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *del
         if (p2pi_any_header_read(&h, message.bytes, message.len) != P2P_OK ||
             (h.kind == P2PI_CHECK && p2pi_check_message_read(end - h.payload, h.payload, &m) == 0))
             ck_abort_msg("node %u sent a malformed message", from);
+        ck_assert(m.walk_bytes <= p2pi_walk_sums_bytes(current->dim, P2PI_WALK_FAN)); /* it does not grow with dim */
         seen.matrices += (m.flags & (P2PI_HAS_HESSIAN | P2PI_SKETCHES)) ||
-                         h.payload > VECTORS_PER_MESSAGE * current->dim * sizeof(double);
+                         h.payload - m.walk_bytes > VECTORS_PER_MESSAGE * current->dim * sizeof(double);
         if (forges_request && seen.forgeries == 0 && m.wave == P2PI_WAVE_PRECOND)
             forge_request(end);
     }

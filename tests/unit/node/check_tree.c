@@ -11,6 +11,7 @@
 
 #include <math.h>
 #include <p2popt.h>
+#include <p2popt/internal/node_details.h>
 
 #define KEYS(...) ((const char *const[]){ "method=tree-lbfgs", "compressor=auto", __VA_ARGS__, NULL })
 
@@ -276,6 +277,8 @@ END_TEST
 
 enum { TERM_NODES = 4, VARDIM = 200 };
 
+static int is_on_walk; /* the walk test is meant to go far */
+
 /* Each node has one term of Powell's singular function, so it is flat in three directions. */
 static p2p_status
 powell(void *farthest, size_t rank, const double *x, double *g)
@@ -286,7 +289,8 @@ powell(void *farthest, size_t rank, const double *x, double *g)
 
     for (size_t k = 0; k < 4; k++) {
         sum += rows[rank][k] * x[k];
-        *(double *)farthest = fmax(*(double *)farthest, fabs(x[k]));
+        if (!is_on_walk)
+            *(double *)farthest = fmax(*(double *)farthest, fabs(x[k]));
     }
     for (size_t k = 0; k < 4; k++)
         g[k] = factors[rank] * pow(sum, rank < 2 ? 1 : 3) * rows[rank][k];
@@ -315,7 +319,8 @@ expect_minimum(p2p_solve_config problem, double *x, double entry)
 
     problem.size = sizeof problem;
     problem.settings = "method=tree-lbfgs rounds=2000";
-    ck_ok(p2p_solve_in_process(&problem, TERM_NODES, x, &verdict));
+    ck_ok(p2p_solve_in_process_detailed(&problem, &(p2p_solve_details){ .is_on_walk = &is_on_walk }, TERM_NODES, x,
+                                        &verdict));
     for (size_t k = 0; k < problem.dim; k++)
         ck_assert_double_eq_tol(x[k], entry, 1e-4);
 }
