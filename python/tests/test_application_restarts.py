@@ -47,7 +47,7 @@ def test_applications_that_keep_restarting_get_a_verdict(victims, topology):
         seconds = 1 + 2 * victims.index(rank)
         while (result := life(simulation, swarm, seconds)) is None and simulation.seconds < 300:
             simulation.sleep(2.5)
-            seconds = 1.5
+            seconds = 1.6  # a node that leaves in the very last round finds the swarm gone
         return result
 
     assert_solved(simulation.run(work))

@@ -15,8 +15,10 @@
 #include <stdlib.h>
 
 enum { SUM = 4 }; /* bytes of the checksum */
+/* Version 1 has the same layout, but its columns lack the sites' regressions. */
+enum { VERSION = 2, VERSION_BYTES = 4 };
 
-static const uint8_t magic_and_version[12] = { 'p', '2', 'p', 's', 't', 'a', 't', 'e', 1 };
+static const uint8_t magic[8] = { 'p', '2', 'p', 's', 't', 'a', 't', 'e' };
 
 /* ---- writing */
 
@@ -48,7 +50,8 @@ add_state(const p2pi_continuous_state *state, p2p_save *save, const char *path)
     summed_file out = { .sum = 0 };
 
     P2P_TRY(p2p_save_open(save, path, P2P_FILE_PRIVATE, &out.stream));
-    put(&out, magic_and_version, sizeof magic_and_version);
+    put(&out, magic, sizeof magic);
+    put_uint(&out, VERSION, VERSION_BYTES);
     put_uint(&out, state->name, 8);
     put_uint(&out, state->time, 8);
     put_uint(&out, state->members, 8);
@@ -118,15 +121,25 @@ read_body(p2pi_continuous_state *out, p2pi_reader r, p2pi_arena *arena)
     return P2P_OK;
 }
 
+static bool
+has_known_version(const uint8_t *bytes)
+{
+    p2pi_reader r = p2pi_reader_of(bytes + sizeof magic, VERSION_BYTES);
+    const uint64_t version = p2pi_read_uint(&r, VERSION_BYTES);
+
+    return memcmp(bytes, magic, sizeof magic) == 0 && version >= 1 && version <= VERSION;
+}
+
 p2p_status
 p2pi_state_file_decode(p2pi_continuous_state *out, const uint8_t *bytes, size_t len, p2pi_arena *arena)
 {
-    const size_t head = sizeof magic_and_version;
+    const size_t head = sizeof magic + VERSION_BYTES;
     p2pi_reader sum;
 
     *out = (p2pi_continuous_state){ 0 };
-    if (len < head + SUM || memcmp(bytes, magic_and_version, head) != 0)
-        return p2p_fail(P2P_EPARSE, "damaged: expected \"p2pstate\" and version 1 at its start");
+    if (len < head + SUM || !has_known_version(bytes))
+        return p2p_fail(P2P_EPARSE, "damaged: expected \"p2pstate\" and a version from 1 to %d at its start",
+                        VERSION);
     sum = p2pi_reader_of(bytes + len - SUM, SUM);
     if (p2pi_read_uint(&sum, SUM) != p2pi_crc32(0, bytes, len - SUM))
         return p2p_fail(P2P_EPARSE, "damaged: the checksum does not match");
