@@ -11,11 +11,11 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "gH01-s%+<9VIUZ[Q?MwcSUdANLEFWTR#PTP{#52-"
-    signing-key: "2rH(UQMPWREM>&vJAB/#l5Njf&:o-19])09M}cY]"
+    key: "Fd6g@H@]eF}&R3]+@Kj34SY3<i(ws^eU:oh^<&Nr"
+    signing-key: "NWh3(IpWc>bi&qhQHJqr<5*(:5&Ny1[!H^#7:tE4"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "6d^(/6sq7$bQ>iobEV>s-XGT&ZuJ#a}VwQ[Er?wx"
-    signing-key: "z^>#x)2({O)q=*.TtEdT5J{fz8uV[]p2-[W8kWdg"
+    key: "<F+*{pRq@#}kFiBV!{h1R(W%b[&29d4kKD5YC{tY"
+    signing-key: "g4gHzBLBz{26dgLw+!al]JDL{e/>iShXcw$yP(at"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "4r%ePP[3t{nv?iYd-bUAw{t+*&4epH^-}BL9VXM#"
-    signing-key: "DKGYQC}s]vyB65HPRaiZlN)gwxABZ{b^UvfSHWuM"
+    key: "bR$o33+E*S&pF)yq>sYU{A2YCQ?nFrc{aP(Eh>6B"
+    signing-key: "jH/DuXEf=9Sxv:1[d:{hPQF{[XvBT*1!{%w[%R8*"

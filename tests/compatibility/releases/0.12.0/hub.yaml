@@ -13,8 +13,8 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "!cgVjw(YAp+pyJ&{ZP>H]O%uzXw5B=Z6a.P^Sqly"
-    signing-key: "^d]4VBYdGHxqE9?s*=BD}3(&w/Mo#n{9sGkoecdv"
+    key: "E-{n$DDhKQS2?%X}Mqz9y%tKUH%EvRU%)PIO.V:S"
+    signing-key: "0#bUar*T&CuTst/WEbj9.U^>F]l/kFhfib.zwgsR"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: ":dwx3*u?u%s[8Q2fe(yLTHE=Dp-}<i3T]tXbg/^d"
-    signing-key: "tR:z<}o29b(PN2M&ka.8nr%5C*}>MZu(MGgHND0p"
+    key: "*HqA5oLw{5dHJiHhpSN/DO9l:V(8D8ThOKLWNrRX"
+    signing-key: "UhS!yg+c1D(xW0&5@c-NC@0}L8oGG]YaNJ1Xh}up"

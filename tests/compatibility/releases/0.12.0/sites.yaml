@@ -19,11 +19,11 @@ columns: |2
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "ETzt&QJVY!78Q-e^/fWdMc/*cO{(4h2-X^d1x)0R"
-    signing-key: "PRp{aXl?jgHeA1?nY4vLS4%@yPCmf!%5&@vx(QI["
+    key: "X0?LRjjW?Qr9(h{-vx23k[07YGud$C:DYtBn6wnZ"
+    signing-key: "uBIHPFKO(PD+t2gb^J95<v%>HOp$gNGgI-6d5(6j"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "SEE^]wO2UKwyZYk([Or-V3OC]<$ZAn-p3Oikw7PL"
-    signing-key: "KZw:a3c>rS1ZmSTOlVnD.Tja4t]tO+(!X{Xaa5<s"
+    key: "P5/!H%h$4aPzOP=:ZkcD8*JJ<3QvtWYNlop4*pc9"
+    signing-key: "JFf$kb*%9pZ0Eymb}Et]Cdx#3q)!pK8DPnJ1U[r+"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "Nfh/{(I3k]OG-xflwKdcdRPO#bgC9F8dh8$x?6Ex"
-    signing-key: "o-GUwUL}Iz+iZb^C{UgmpdIQ6o@[2&uZZWZ53wD8"
+    key: "^-!Y*x0rO::nS..2)<:v)UD9Clvr%FFfMzk9VR^#"
+    signing-key: "!%:Cav3.I(RZo#&@H(7c7=P6.uMKV]NzqEnNI!P0"

@@ -9,7 +9,7 @@ shard: "own"
 rounds: unlimited
 connect-timeout: 14 d
 max-nodes: 3
-admission-key: "8Km?c*U2OAVvY[jEzDt^P[yQ#sL1:cJgank8K36a a4455b834bd3973332537d66"
+admission-key: "xF0jsxa!i<&h9A#3L!$ze[l>R*#T:oQ7q9=21Y#< a2b5ceaa5040190f09ee7ea7"
 
 # The columns that each site's data set must contain.
 columns: |2
@@ -23,9 +23,9 @@ columns: |2
 nodes:
   - name: "a"
     endpoint: "tcp://127.253.0.1:5600"
-    key: "rag00p}NvLukFixvtk(Yb-EAS9a1rDXc*BuRRmH^"
-    signing-key: "8Km?c*U2OAVvY[jEzDt^P[yQ#sL1:cJgank8K36a"
+    key: "VLKStTiP5etOr9NXI7&i!e{tT7Rev{:v0YV)olP6"
+    signing-key: "xF0jsxa!i<&h9A#3L!$ze[l>R*#T:oQ7q9=21Y#<"
   - name: "b"
     endpoint: "tcp://127.253.0.1:5601"
-    key: "I>sq{j%UCu+w{m36>%$TH9EK1W?9e[{gUGJLv2g%"
-    signing-key: "OaRr21>5i.ew@*DpD@)1AD$dDNw1jVLV#mQ5GFW]"
+    key: "kq)5Rh#s)jF4%Cg!&6E0=*qY[!Rj^cY.^V3?rDOn"
+    signing-key: "?8%#0V5c+#FPD^FkZd[RfJ2M%db4aLLgU3+Xd&9s"

@@ -9,7 +9,7 @@ shard: "own"
 rounds: unlimited
 connect-timeout: 14 d
 max-nodes: 3
-admission-key: "8Km?c*U2OAVvY[jEzDt^P[yQ#sL1:cJgank8K36a a4455b834bd3973332537d66"
+admission-key: "xF0jsxa!i<&h9A#3L!$ze[l>R*#T:oQ7q9=21Y#< a2b5ceaa5040190f09ee7ea7"
 
 # The columns that each site's data set must contain.
 columns: |2
@@ -23,13 +23,13 @@ columns: |2
 nodes:
   - name: "a"
     endpoint: "tcp://127.253.0.1:5600"
-    key: "rag00p}NvLukFixvtk(Yb-EAS9a1rDXc*BuRRmH^"
-    signing-key: "8Km?c*U2OAVvY[jEzDt^P[yQ#sL1:cJgank8K36a"
+    key: "VLKStTiP5etOr9NXI7&i!e{tT7Rev{:v0YV)olP6"
+    signing-key: "xF0jsxa!i<&h9A#3L!$ze[l>R*#T:oQ7q9=21Y#<"
   - name: "b"
     endpoint: "tcp://127.253.0.1:5601"
-    key: "I>sq{j%UCu+w{m36>%$TH9EK1W?9e[{gUGJLv2g%"
-    signing-key: "OaRr21>5i.ew@*DpD@)1AD$dDNw1jVLV#mQ5GFW]"
+    key: "kq)5Rh#s)jF4%Cg!&6E0=*qY[!Rj^cY.^V3?rDOn"
+    signing-key: "?8%#0V5c+#FPD^FkZd[RfJ2M%db4aLLgU3+Xd&9s"
 
 # The signed peer records that filled or emptied seats. See p2popt-membership(7).
 cards: |
-  f2e1bec077595d116b94a5c193f6f1f44c31a53340200e77a192aa33adf9c121a4efbbd8fbba7f3c64f3136f380105e7b313a4716982f1ae599de090fc499805 2 1 :@P#X6s(Qn=y>T#(^8+v-p5+lHE${KDR%S9rXq8( Q:5NS3Mxbu6CQ(DXHf#yNR{CLAP*qaUXLJLCUHgf tcp://127.253.0.1:5602 c
+  9ebad29dde4f976b4fdd00d67d97e958a445d1325ce49037248e86a60be87c37191b648b9427e1394bfcf78f3cd8631f57b7a729f22d851530e9bf62bf61ce04 2 1 .j4p!JW<}vZ/J>M-(wvLrI3U[UH91EwR3.1RI)e@ b$VB?LIHFm}JwdmL:R6[4]QfTDvKGs3X?lwG?qLG tcp://127.253.0.1:5602 c
