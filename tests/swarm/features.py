@@ -21,7 +21,7 @@ TORUS_NODES, ROUNDING = 9, 1e-12
 VI = "variational inequalities"
 PROBLEMS = {
     "minimisation": "--data sample:heart",
-    "SGD": "--data sample:heart --batch 8",
+    "SGD": "--data sample:heart --batch 16",
     VI: "--problem quadratic-game",
 }
 ENTRIES = {"converged": "C", "approximate": "A", "unchecked": "A"}

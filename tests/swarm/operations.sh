@@ -92,7 +92,7 @@ pending_look_up() {
 check "a node ends while its own name is being looked up" pending_look_up tcp://far.test:7000 nat
 check "a node ends while its relay is being looked up" pending_look_up relay://far.test:7000 relay://far.test:7000
 
-meet() { launch "$@" rows.csv --site-name "site$1" --output "site$1" --yes --allow-disclosure; }
+meet() { sed "$(($1 + 2))d" rows.csv >"rows$1.csv" && launch "$@" "rows$1.csv" --site-name "site$1" --output "site$1" --yes --allow-disclosure; }
 ticket() { grep '^p2popt1[a-z2-7]*$' 0.out; }
 guest_stops() {
     rm -f pending || return 1
