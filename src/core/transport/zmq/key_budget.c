@@ -32,7 +32,8 @@ struct p2pi_budgets {
     key_account *accounts; /* by rank */
     size_t count;
     bool has_removal;
-    unsigned messages; /* in this turn */
+    unsigned messages;               /* in this turn */
+    size_t strangers, strangers_max; /* unsettled connections of other keys */
 };
 
 p2pi_budgets *
@@ -57,6 +58,12 @@ p2pi_budgets_destroy(p2pi_budgets **self)
 }
 
 /* ---- members */
+
+void
+p2pi_budgets_open(p2pi_budgets *self, size_t clients)
+{
+    self->strangers_max = P2PI_UNSETTLED_STRANGERS + clients;
+}
 
 static int
 by_rank(const void *a, const void *b)
@@ -181,10 +188,12 @@ pay(key_account *a, double tokens, double now)
 
 /* A refusal is free, because an honest node repeats its attempts until it gets in. */
 static p2pi_handshake_decision
-decide(const key_account *a, double now)
+decide(const p2pi_budgets *self, const key_account *a, double now)
 {
-    if (a == NULL)
+    if (a == NULL && self->strangers_max == 0)
         return P2PI_HANDSHAKE_STRANGER;
+    if (a == NULL)
+        return self->strangers < self->strangers_max ? P2PI_HANDSHAKE_GRANTED : P2PI_HANDSHAKE_DEFERRED;
     if (a->is_quarantined || a->unsettled >= P2PI_UNSETTLED_MAX)
         return P2PI_HANDSHAKE_DEFERRED;
     return can_pay(a, P2PI_HANDSHAKE_PRICE, now) ? P2PI_HANDSHAKE_GRANTED : P2PI_HANDSHAKE_IN_DEBT;
@@ -195,13 +204,16 @@ p2pi_budgets_handshake(p2pi_budgets *self, const char *key, uint64_t source, dou
 {
     pthread_mutex_lock(&self->lock);
     key_account *a = find_key(self, key);
-    const p2pi_handshake_decision decision = decide(a, now);
+    const p2pi_handshake_decision decision = decide(self, a, now);
 
     if (decision == P2PI_HANDSHAKE_GRANTED) {
+        self->are_unsettled = true;
+        self->strangers += a == NULL;
+    }
+    if (decision == P2PI_HANDSHAKE_GRANTED && a != NULL) {
         pay(a, P2PI_HANDSHAKE_PRICE, now);
         a->unsettled++;
         a->was_heard = true;
-        self->are_unsettled = true;
         a->source = source;
     }
     pthread_mutex_unlock(&self->lock);
@@ -249,6 +261,7 @@ p2pi_budgets_settle(p2pi_budgets *self)
     pthread_mutex_lock(&self->lock);
     for (size_t i = 0; i < self->count; i++)
         self->accounts[i].unsettled = 0;
+    self->strangers = 0;
     self->messages = 0;
     self->are_unsettled = false;
     pthread_mutex_unlock(&self->lock);

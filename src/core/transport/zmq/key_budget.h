@@ -8,7 +8,8 @@
  *
  * A count of *unsettled* connections limits the memory. ZeroMQ keeps the unread messages of a closed connection, and
  * does not tell whose they are. A key therefore gets only a few new connections until the node has read all its
- * messages, which *settles* the count. zmq_backlog.h limits the bytes of each connection.
+ * messages, which *settles* the count. An *open* server accepts any key, so its clients share one count.
+ * zmq_backlog.h limits the bytes of each connection.
  *
  * All functions are thread-safe. Times are in seconds of any monotonic clock.
  */
@@ -22,6 +23,8 @@ enum { P2PI_BUDGET_BURST = 2048, P2PI_BUDGET_RATE = 256 /* per second */ };
 enum { P2PI_HANDSHAKE_PRICE = 8, P2PI_BYTES_PER_TOKEN = 1024 /* in addition to one token per message */ };
 /* Connections of a key. A node needs one, and its operator's status queries use the same key. */
 enum { P2PI_UNSETTLED_MAX = 8 };
+/* Connections of all keys together at an open server, besides one for each client that it expects. */
+enum { P2PI_UNSETTLED_STRANGERS = 32 };
 
 typedef struct p2pi_budgets p2pi_budgets;
 
@@ -30,6 +33,8 @@ p2pi_budgets *p2pi_budgets_new(void);
 /** *self may be NULL. */
 void p2pi_budgets_destroy(p2pi_budgets **self);
 
+/** Accept the keys of strangers too, of which `clients` are expected. Call this before the first handshake. */
+void p2pi_budgets_open(p2pi_budgets *self, size_t clients);
 /** Replace the members. A key that keeps its rank keeps its budget. P2P_EINVAL, P2P_ENOMEM. */
 p2p_status p2pi_budgets_admit(p2pi_budgets *self, size_t count, const p2pi_zmq_member *members);
 /** Returns true if p2pi_budgets_admit has removed a key since the last call. */

@@ -25,6 +25,8 @@ p2pi_zmq_server_secure(p2pi_zmq_server *self, const p2p_identity *identity, bool
     self->backlogs = p2pi_backlogs_new(backlog);
     if (self->budgets == NULL || self->backlogs == NULL)
         return p2p_fail(P2P_ENOMEM, "no memory for a CURVE server");
+    if (is_open)
+        p2pi_budgets_open(self->budgets, clients);
     P2P_TRY(p2pi_zap_open(&self->zap, self->context, self->budgets, is_open));
     if (!p2pi_zmq_set(self->router, ZMQ_CURVE_SERVER, 1) || !p2pi_zmq_set_identity(self->router, identity) ||
         !p2pi_zmq_read_always(self->router))
