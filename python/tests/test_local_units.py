@@ -178,6 +178,53 @@ def test_a_budget_that_needs_no_price_tolerates_an_inaccurate_solver(stiffness):
     assert results[0].verdict.success and [r.x[0] for r in results] == pytest.approx(wishes, rel=1e-6)
 
 
+# ---- budgets in different units
+
+WISHES, MEMORY = np.array([3, 5, 10, 6]), np.array([1, 4, 2, 0.5])
+
+
+def independent_uses(unit):
+    """Each node wants the same amount of two resources, and must give up 2 of each. Both prices are 2."""
+    units = np.array([1, unit])
+
+    def solve(wish, w, t):
+        return (wish / units + w * t) / (units**-2 + w)
+
+    nodes = [CoupledProblem(2, functools.partial(solve, wish), share=4 * units) for wish in WISHES]
+    return nodes, np.outer(WISHES - 2, units), 2 / units
+
+
+def cores_and_memory(unit):
+    """A job needs a core and some memory. Only the memory binds, and its excess is 10."""
+    uses, price = np.column_stack([np.ones(4), MEMORY * unit]), 10 / (MEMORY @ MEMORY)
+
+    def solve(wish, use, w, t):
+        return use * (wish + (w * use) @ t) / (1 + w @ use**2)
+
+    nodes = [CoupledProblem(2, functools.partial(solve, *node), share=[9, 9 * unit]) for node in zip(WISHES, uses)]
+    return nodes, (WISHES - price * MEMORY)[:, None] * uses, np.array([0, price / unit])
+
+
+@pytest.mark.parametrize("unit", [1e-9, 1e4, 1e9])
+@pytest.mark.parametrize("problem", [independent_uses, cores_and_memory])
+def test_each_budget_may_have_its_own_units(problem, unit):
+    nodes, x, prices = problem(unit)
+    results = solve_coupled(nodes, topology="path", rounds=1000)
+    assert results[0].verdict.success
+    assert np.array([r.x for r in results]) == pytest.approx(x, rel=1e-5, abs=0)
+    assert results[0].prices * [1, unit] == pytest.approx(prices * [1, unit], abs=1e-5)
+    again = solve_coupled(nodes, topology="path", start=results, rounds=3, tolerance=0)
+    assert np.array([r.x for r in again]) == pytest.approx(x, rel=1e-4, abs=0)
+
+
+def test_nodes_without_a_warm_start_learn_the_units_of_the_budgets():
+    nodes, x, _ = cores_and_memory(1e9)
+    earlier = solve_coupled(nodes)
+    with p2popt.simulate(4) as sim:
+        results = sim.run(lambda swarm, rank: nodes[rank].run(swarm, start=earlier[rank] if rank < 2 else None))
+    assert results[0].verdict.success and np.array([r.x for r in results]) == pytest.approx(x, rel=1e-5)
+
+
 # ---- warm starts
 
 FEW = {"rounds": 3, "tolerance": 0}

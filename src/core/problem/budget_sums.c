@@ -32,6 +32,13 @@ p2pi_budget_sums_add(p2pi_budget_sums *self, size_t count, const void *other)
     }
 }
 
+p2pi_budget_floors
+p2pi_budget_floors_of(p2pi_budget_floors all, size_t k)
+{
+    return (
+        p2pi_budget_floors){ .use = all.use * all.units[k], .price = all.price / all.units[k], .error = all.error };
+}
+
 /*
  * Returns the magnitude with which the excess is compared. Without a price, the excess or slack serves as the change.
  * As with the offset of a variable (spans.h), only a narrow change counts, and only until the excess is noise.
@@ -47,12 +54,13 @@ span_of(const p2pi_budget_sums *b, p2pi_budget_floors least)
 
 /* The negligible price stems from the negligible use, and shrinks with it. The reported price of an inequality is never negative, so a negative estimate shows as a disagreement. */
 double
-p2pi_budget_sums_residual(const p2pi_budget_sums *self, const p2p_coupled_definition *f, p2pi_budget_floors least)
+p2pi_budget_sums_residual(const p2pi_budget_sums *self, const p2p_coupled_definition *f, p2pi_budget_floors floors)
 {
     double largest = 0;
 
     for (size_t k = 0; k < f->budgets; k++) {
         const p2pi_budget_sums *b = &self[k];
+        const p2pi_budget_floors least = p2pi_budget_floors_of(floors, k);
         const double price = fmax(fabs(b->low), fabs(b->high));
         const double span = span_of(b, least), least_price = least.price * fmin(span / least.use, 1);
         const double excess = b->excess / span;

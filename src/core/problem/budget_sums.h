@@ -27,8 +27,12 @@ typedef struct {
 /** The negligible magnitudes. */
 typedef struct {
     double use, price;
-    double error; /* of a use, as a share of it. A smaller excess may be noise */
+    double error;        /* of a use, as a share of it. A smaller excess may be noise */
+    const double *units; /* of each budget, to which `use` and `price` refer */
 } p2pi_budget_floors;
+
+/** Returns the floors of budget k in the units of the problem. */
+p2pi_budget_floors p2pi_budget_floors_of(p2pi_budget_floors all, size_t k);
 
 /** Set the f->budgets terms of one node, except for `change`, from its x, the prices for which that is optimal, and those that it reports. */
 void p2pi_budget_sums_set(p2pi_budget_sums *self, const p2p_coupled_definition *f, const double *x,
@@ -37,6 +41,6 @@ void p2pi_budget_sums_set(p2pi_budget_sums *self, const p2p_coupled_definition *
 void p2pi_budget_sums_add(p2pi_budget_sums *self, size_t count, const void *other);
 /** Returns the largest relative violation. */
 double p2pi_budget_sums_residual(const p2pi_budget_sums *self, const p2p_coupled_definition *f,
-                                 p2pi_budget_floors least);
+                                 p2pi_budget_floors floors);
 
 #endif

@@ -106,7 +106,8 @@ p2pi_local_find_changes(p2p_problem *problem, const double *mean, const double *
         w[k] = k < f->budgets + f->shared_count ? cost / (length * length) : 0;
         t[k] = y[k] = x[k];
         if (k < f->budgets) {
-            const double price = fmax(fabs(mean[k]), least.price), size = fmax(fabs(x[k]), least.use);
+            const p2pi_budget_floors own = p2pi_budget_floors_of(least, k);
+            const double price = fmax(fabs(mean[k]), own.price), size = fmax(fabs(x[k]), own.use);
 
             w[k] = price / size;
             cost = fmax(cost, price * size);

@@ -24,10 +24,16 @@ note_round(p2pi_judge *self, const p2pi_round_outcome *round)
 static bool
 copy_iterate(p2pi_judge *self, const p2pi_round_outcome *round)
 {
+    const p2p_view units = round->of_own.budget_units;
+
     p2p_vec_copy(self->sum, round->x);
     p2p_vec_copy(self->local.x, round->own);
     self->local.residual = round->of_own.bound;
-    self->local.least = (p2pi_budget_floors){ round->of_own.negligible_use, round->of_own.negligible_price, 0 };
+    self->local.least = (p2pi_budget_floors){ .use = round->of_own.negligible_use,
+                                              .price = round->of_own.negligible_price,
+                                              .units = self->local.units };
+    for (size_t k = 0; k < self->local.prices.dim; k++)
+        self->local.units[k] = k < units.dim ? p2p_vec_get(units, k) : 1;
     if (round->of_own.prices.dim == self->local.prices.dim && self->local.prices.dim > 0)
         p2p_vec_copy(self->local.prices, round->of_own.prices);
     p2pi_budget_sums_set(self->local.budgets, p2p_local_table(self->problem), round->own.data, round->x.data,

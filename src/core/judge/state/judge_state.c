@@ -196,6 +196,7 @@ allocate_memory(p2pi_judge *self)
         self->local.work = p2pi_arena_array(self->arena, P2PI_LOCAL_WORK * self->local.x.dim, sizeof(double));
         self->local.prices =
             (p2p_vec){ p2pi_arena_array(self->arena, budgets + 1, sizeof(double)), budgets, P2P_F64 };
+        self->local.units = p2pi_arena_array(self->arena, budgets + 1, sizeof *self->local.units);
         self->local.budgets = p2pi_arena_array(self->arena, budgets + 1, sizeof *self->local.budgets);
         if (p2pi_arena_status(self->arena) != P2P_OK)
             return false;

@@ -124,7 +124,7 @@ struct p2pi_judge {
         p2p_vec prices;  /* the reported ones, copied with x */
         p2pi_budget_sums *budgets; /* one for each price: the terms of the copy, and then their sums */
         p2pi_budget_floors least;  /* from p2p_conclusion */
-        double *work;
+        double *units, *work;
         bool has_warned; /* infeasibility among the reachable nodes has been logged */
     } local;
 

@@ -34,9 +34,10 @@ check_budgets(p2pi_judge *self)
 static p2pi_bound
 bound_with(const p2pi_judge *self, double error)
 {
-    const p2pi_budget_floors least = { self->local.least.use, self->local.least.price, error };
+    p2pi_budget_floors least = self->local.least;
     const p2p_coupled_definition *f = p2p_local_table(self->problem);
 
+    least.error = error;
     return p2pi_local_bound(&self->s->evidence,
                             least.use > 0 ? p2pi_budget_sums_residual(self->local.budgets, f, least) : 0);
 }

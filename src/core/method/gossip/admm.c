@@ -12,13 +12,14 @@
  *
  * Here "solve" is the application's local problem with weight w and target t (p2p_local_solve). Each price also has a
  * coupling within the node, whose other end keeps the price of an inequality non-negative. admm_penalty.h chooses the
- * initial rho, and couplings.c adapts it. A node computes the residual of its copies, whereas the budgets are tested
+ * initial rho, and couplings.c adapts it. Budgets may have units of their own (admm_units.h), to which their couplings
+ * and messages refer. A node computes the residual of its copies, whereas the budgets are tested
  * on sums over all nodes (core/problem/budget_sums.h).
  *
  * Sources: Bastianello, Carli, Schenato, Todescato, arXiv:1901.09252; Banjac, Rey, Goulart, Lygeros, ACC 2019.
  */
 #include "core/method/gossip/admm_edge.h"
-#include "core/method/gossip/admm_penalty.h"
+#include "core/method/gossip/admm_units.h"
 #include "core/method/method_tables.h"
 
 #include <math.h>
@@ -48,9 +49,11 @@ typedef struct {
     p2p_method_options common;
     double penalty;
     const p2p_coupled_definition *f;
-    p2p_vec state;  /* the initial penalties, the local x, the prices, then all couplings */
-    double *price;  /* of each budget, in the state */
-    double *search; /* scratch for the search for the initial penalty */
+    p2p_vec state; /* the initial penalties, the local x, the prices, all couplings, then the claims of units */
+    double *price; /* of each budget, in the state */
+    p2pi_admm_units units;
+    double *estimates; /* the prices of v, in these units */
+    double *search;    /* scratch for the search for the initial penalty */
     bool has_begun;
     entry_block prices, shared;
     double own_length; /* of the shared entries of this node, which may be much smaller than those of others */
@@ -102,10 +105,17 @@ holds_budgets(const admm *s, const p2p_method_context *m, const p2pi_admm_edge *
 }
 
 static void
+set_scale(entry_block *b, double rho, double length)
+{
+    b->scale.rho = rho;
+    b->scale.least = negligible_share * (length > 0 ? length : 1);
+}
+
+static void
 begin_block(entry_block *b, double rho)
 {
-    b->scale.rho = *b->initial_rho = rho;
-    b->scale.least = negligible_share * (b->length > 0 ? b->length : 1);
+    *b->initial_rho = rho;
+    set_scale(b, rho, b->length);
 }
 
 /* Returns the weight of the local problem with which a block begins. */
@@ -121,12 +131,27 @@ begin(admm *s)
 {
     begin_block(&s->prices, p2pi_admm_price_penalty(weight_of(s, &s->prices)));
     begin_block(&s->shared, weight_of(s, &s->shared));
+    p2pi_admm_units_begin(&s->units, weight_of(s, &s->prices));
+    if (p2pi_admm_units_apply(&s->units))
+        set_scale(&s->prices, p2pi_admm_price_penalty(1), s->units.claims->length);
     p2pi_couplings_begin(s->inner, s->prices.scale.rho);
     for (p2pi_admm_edge *e = s->edges; e < s->edges + s->degree; e++) {
         p2pi_couplings_begin(e->prices, s->prices.scale.rho);
         p2pi_couplings_begin(e->copies, s->shared.scale.rho);
     }
     s->has_begun = true;
+}
+
+/* Discard all that refers to the previous units. */
+static void
+begin_in_new_units(admm *s)
+{
+    p2pi_couplings_clear(s->inner);
+    for (p2pi_admm_edge *e = s->edges; e < s->edges + s->degree; e++) {
+        p2pi_couplings_clear(e->prices);
+        e->status->joined = e->status->known = 0;
+    }
+    begin(s);
 }
 
 /*
@@ -171,8 +196,9 @@ least_gradient(const admm *s, const double *v)
     for (size_t k = 0; k < s->f->budgets + s->f->shared_count; k++) {
         const p2pi_block_scale *scale = k < s->f->budgets ? &s->prices.scale : &s->shared.scale;
         const double gradient = k < s->f->budgets ? v[k] : entries(s->multipliers)[k];
+        const double unit = k < s->f->budgets ? s->units.of[k] : 1;
 
-        least = fmin(least, fmax(fabs(gradient), p2pi_least_multiplier(scale)));
+        least = fmin(least, fmax(fabs(gradient), p2pi_least_multiplier(scale) / unit));
     }
     return isinf(least) ? p2pi_least_multiplier(&s->shared.scale) : least;
 }
@@ -189,13 +215,13 @@ static p2p_status
 solve(admm *s, p2p_method_context *m)
 {
     const p2p_coupled_definition *f = s->f;
-    const double *weights = entries(s->weights), *sums = entries(s->sums);
+    const double *weights = entries(s->weights), *sums = entries(s->sums), *unit = s->units.of;
     double *w = entries(s->w), *t = entries(s->t), *x = entries(m->personal), *v = entries(m->x);
     const double usual = fmax(p2p_vec_norminf(p2p_view_of(m->personal)), fmax(s->prices.length, s->shared.length));
 
     for (size_t k = 0; k < f->budgets; k++) {
-        w[k] = 1 / weights[k];
-        t[k] = isinf(f->budget_shares[k]) ? x[k] : f->budget_shares[k] - sums[k];
+        w[k] = 1 / (weights[k] * unit[k] * unit[k]);
+        t[k] = isinf(f->budget_shares[k]) ? x[k] : f->budget_shares[k] - unit[k] * sums[k];
     }
     for (size_t k = f->budgets; k < f->budgets + f->shared_count; k++) {
         w[k] = weights[k];
@@ -204,8 +230,10 @@ solve(admm *s, p2p_method_context *m)
     P2P_TRY(p2p_local_solve(m->problem, w, t, x, &s->residual));
     if (p2p_vec_norminf(p2p_view_of(m->personal)) > suspect_growth * usual)
         P2P_TRY(p2p_local_solve(m->problem, w, t, x, &s->residual));
-    for (size_t k = 0; k < f->budgets; k++)
-        v[k] = (x[k] - t[k]) / weights[k];
+    for (size_t k = 0; k < f->budgets; k++) {
+        s->estimates[k] = (x[k] - t[k]) / (weights[k] * unit[k]);
+        v[k] = s->estimates[k] / unit[k];
+    }
     for (size_t k = f->budgets; k < m->x.dim; k++)
         v[k] = k < f->budgets + f->shared_count ? x[k] : 0;
     if (s->residual > 0)
@@ -215,12 +243,19 @@ solve(admm *s, p2p_method_context *m)
 
 /* Round 0 is sent uncompressed, because a compression error would spoil a warm start. */
 static p2p_status
-send_block(p2p_method_context *m, const entry_block *b)
+send_block(p2p_method_context *m, const entry_block *b, const double *values)
 {
     if (b->dim == 0)
         return P2P_OK;
     p2p_collective_use_compressor(m, b->references, m->round == 0);
-    return p2p_collective_send(m, b->references, (p2p_view){ entries(m->x) + b->offset, b->dim, P2P_F64 });
+    return p2p_collective_send(m, b->references, (p2p_view){ values, b->dim, P2P_F64 });
+}
+
+/* The claims of units follow the offers for all edges. */
+static size_t
+claims_offset(const admm *s)
+{
+    return s->offers.dim - p2pi_admm_claims_size(s->f->budgets);
 }
 
 /*
@@ -240,6 +275,8 @@ send_offers(admm *s, p2p_method_context *m)
     p2p_vec_zero(s->offers);
     for (size_t j = 0; j < s->degree; j++)
         p2pi_admm_edge_offer(&s->edges[j], entries(s->offers) + j * p2pi_admm_offer_size(s->f));
+    memcpy(entries(s->offers) + claims_offset(s), s->units.claims,
+           p2pi_admm_claims_size(s->f->budgets) * sizeof(double));
     return p2p_collective_send(m, s->joining, p2p_view_of(s->offers));
 }
 
@@ -256,8 +293,8 @@ send(void *self, p2p_method_context *m)
             p2pi_admm_edge_drop(e);
     add_couplings(s, m);
     P2P_TRY(solve(s, m));
-    P2P_TRY(send_block(m, &s->prices));
-    P2P_TRY(send_block(m, &s->shared));
+    P2P_TRY(send_block(m, &s->prices, s->estimates));
+    P2P_TRY(send_block(m, &s->shared, entries(m->x) + s->shared.offset));
     return send_offers(s, m);
 }
 
@@ -312,6 +349,20 @@ residual_of(const admm *s, const p2p_method_context *m, const p2pi_admm_edge *e)
                                    &scale);
 }
 
+/* Returns true if the neighbours' claims have changed the units. */
+static bool
+hear_claims(admm *s, p2p_method_context *m)
+{
+    bool has_changed = false;
+    p2p_heard h;
+
+    for (size_t i = 0; p2p_collective_message(m, s->joining, i, &h); i++)
+        if (h.v.data != NULL)
+            has_changed |= p2pi_admm_units_merge(&s->units, (const double *)h.v.data + claims_offset(s),
+                                                 weight_of(s, &s->prices));
+    return has_changed;
+}
+
 /* Process a neighbour that was heard in this round. `offers` has no data if it sent none. */
 static p2p_status
 update_edge(admm *s, p2p_method_context *m, size_t j, p2p_view offers)
@@ -321,7 +372,10 @@ update_edge(admm *s, p2p_method_context *m, size_t j, p2p_view offers)
 
     e->status->due = (double)m->round + 1;
     s->residual = fmax(s->residual, residual_of(s, m, e));
-    if (offers.data != NULL && p2pi_admm_edge_join(e, offers, s->sends_offers, own, other) != P2P_OK)
+    offers.dim = claims_offset(s);
+    if (offers.data != NULL && !p2pi_admm_units_match(&s->units, (const double *)offers.data + offers.dim))
+        p2pi_admm_edge_drop(e);
+    else if (offers.data != NULL && p2pi_admm_edge_join(e, offers, s->sends_offers, own, other) != P2P_OK)
         return P2P_EINVAL;
     if (e->status->joined) {
         p2pi_couplings_update(e->prices, own, other, s->prices.scale.damping);
@@ -337,7 +391,7 @@ update_edge(admm *s, p2p_method_context *m, size_t j, p2p_view offers)
  * is 0 while the budget binds, so their penalty would fall without limit if it were not tied to that of the edges.
  */
 static void
-update_inner(admm *s, const double *v)
+update_inner(admm *s)
 {
     double *other = s->price, sum = 0, joined = 0;
 
@@ -346,7 +400,9 @@ update_inner(admm *s, const double *v)
 
         other[k] = fmax(c->z + c->u / s->inner->rho, k < s->f->equalities ? -INFINITY : 0);
     }
-    p2pi_couplings_update(s->inner, v, other, 1);
+    p2pi_couplings_update(s->inner, s->estimates, other, 1);
+    for (size_t k = 0; k < s->f->budgets; k++)
+        s->price[k] = other[k] / s->units.of[k];
     for (const p2pi_admm_edge *e = s->edges; e < s->edges + s->degree; e++)
         if (e->status->joined) {
             sum += e->prices->rho;
@@ -366,6 +422,13 @@ receive(void *self, p2p_method_context *m)
 
     hear_block(s, m, &s->prices);
     hear_block(s, m, &s->shared);
+    const bool has_new_units = hear_claims(s, m);
+
+    if (has_new_units) {
+        begin_in_new_units(s);
+        s->sends_offers = false; /* those that were sent are void */
+        s->residual = INFINITY;
+    }
     for (size_t i = 0; st == P2P_OK && p2p_collective_message(m, s->joining, i, &h); i++)
         if (h.node != m->setting->rank)
             st = update_edge(s, m, index_of(s, h.node), h.v);
@@ -373,7 +436,8 @@ receive(void *self, p2p_method_context *m)
     for (const p2pi_admm_edge *e = s->edges; e < s->edges + s->degree; e++)
         if (e->status->due <= m->round)
             s->residual = fmax(s->residual, residual_of(s, m, e));
-    update_inner(s, entries(m->x));
+    if (!has_new_units)
+        update_inner(s);
     return st;
 }
 
@@ -385,6 +449,9 @@ conclude(const void *self, p2p_conclusion *out)
     out->bound = s->residual;
     out->prices = (p2p_view){ s->price, s->f->budgets, P2P_F64 };
     out->warm_start = p2p_view_of(s->state);
+    if (!p2pi_admm_units_apply(&s->units))
+        out->warm_start.dim -= p2pi_admm_claims_size(s->f->budgets);
+    out->budget_units = (p2p_view){ s->units.of, s->f->budgets, P2P_F64 };
     out->negligible_use = s->prices.scale.least;
     out->negligible_price = p2pi_least_multiplier(&s->prices.scale);
 }
@@ -432,12 +499,12 @@ open_joining(admm *s, p2p_method_context *m)
     for (size_t i = 0; i < m->setting->nodes; i++)
         if (p2p_topology_at(p2p_graph(m), i).degree > largest)
             largest = p2p_topology_at(p2p_graph(m), i).degree;
-    config.dim = largest * p2pi_admm_offer_size(s->f);
+    config.dim = largest * p2pi_admm_offer_size(s->f) + p2pi_admm_claims_size(s->f->budgets);
     P2P_TRY(p2p_collective_open(m, &s->joining, &config));
     return p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, config.dim, &s->offers);
 }
 
-/* Sets *next to the memory of the couplings. */
+/* Sets *next to the memory of the couplings. A warm start ends with the claims of units only if there are any. */
 static p2p_status
 make_state(admm *s, p2p_method_context *m, double **next)
 {
@@ -445,14 +512,15 @@ make_state(admm *s, p2p_method_context *m, double **next)
     const size_t scales = 2, own = scales + f->dim + f->budgets;
     const size_t size = own + p2pi_couplings_size(f->budgets) + s->degree * p2pi_admm_edge_size(f);
 
-    P2P_TRY(p2p_state_vector(m, "state", P2P_STATE_LOCAL, size, &s->state));
-    if (f->warm_start != NULL && f->warm_start_count != size)
+    P2P_TRY(p2p_state_vector(m, "state", P2P_STATE_LOCAL, size + p2pi_admm_claims_size(f->budgets), &s->state));
+    if (f->warm_start != NULL && f->warm_start_count != size && f->warm_start_count != s->state.dim)
         return p2p_fail(P2P_EINVAL,
                         "local problem: warm_start has %zu numbers: expected the %zu that node %zu saved in a run "
                         "with the same sizes and the same graph",
                         f->warm_start_count, size, m->setting->rank);
     if (f->warm_start != NULL)
-        memcpy(s->state.data, f->warm_start, size * sizeof(double));
+        memcpy(s->state.data, f->warm_start, f->warm_start_count * sizeof(double));
+    s->units = (p2pi_admm_units){ .budgets = f->budgets, .claims = (p2pi_admm_claims *)(entries(s->state) + size) };
     s->prices.initial_rho = entries(s->state);
     s->shared.initial_rho = entries(s->state) + 1;
     m->personal = (p2p_vec){ entries(s->state) + scales, f->dim, P2P_F64 };
@@ -487,8 +555,14 @@ make_edges(admm *s, p2p_method_context *m)
 static p2p_status
 make_vectors(admm *s, p2p_method_context *m)
 {
-    if ((s->search = p2p_method_alloc(m, P2PI_ADMM_SEARCH_WORK * s->f->dim * sizeof *s->search)) == NULL)
+    const size_t budgets = s->f->budgets, search = P2PI_ADMM_SEARCH_WORK * s->f->dim;
+
+    s->search = p2p_method_alloc(m, (search + 2 * budgets + p2pi_admm_claims_size(budgets)) * sizeof *s->search);
+    if (s->search == NULL)
         return P2P_ENOMEM;
+    s->estimates = s->search + search;
+    s->units.of = s->estimates + budgets;
+    s->units.own = (p2pi_admm_claims *)(s->units.of + budgets);
     P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, s->f->dim, &s->w));
     P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, s->f->dim, &s->t));
     P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, 0, &s->weights));
@@ -533,10 +607,11 @@ initial(void *self, p2p_method_context *m)
     } else if (p2p_is_auto(s->penalty)) {
         s->prices.weight = p2pi_admm_find_weight(m->problem, 0, f->budgets, s->search);
         s->shared.weight = p2pi_admm_find_weight(m->problem, f->budgets, f->shared_count, s->search);
+        p2pi_admm_units_measure(&s->units, m->problem, weight_of(s, &s->prices), s->search);
     }
-    s->prices.length = p2pi_admm_find_length(m->problem, 0, f->budgets, weight_of(s, &s->prices), s->search);
+    s->prices.length = p2pi_admm_find_length(m->problem, 0, f->budgets, weight_of(s, &s->prices), NULL, s->search);
     s->shared.length =
-        p2pi_admm_find_length(m->problem, f->budgets, f->shared_count, weight_of(s, &s->shared), s->search);
+        p2pi_admm_find_length(m->problem, f->budgets, f->shared_count, weight_of(s, &s->shared), NULL, s->search);
     s->own_length = s->shared.length;
 }
 

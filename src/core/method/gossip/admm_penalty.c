@@ -8,7 +8,6 @@
 
 #include <math.h>
 #include <p2popt/unstable/method_details.h>
-#include <stdbool.h>
 #include <string.h>
 
 enum { DECADES = 30 }; /* the weights are 1e30 to 1e-30 */
@@ -22,8 +21,23 @@ typedef struct {
     p2p_problem *problem;
     const p2p_coupled_definition *f;
     size_t first, count;
-    double *w, *t, *x, *last; /* last: the result of the last successful call */
+    const double *units;      /* of the budgets, to which the weight refers. NULL: 1 */
+    double *w, *t, *x, *last; /* last: the result of the last successful call. x: the one before, after a move */
 } weight_search;
+
+/* Follows the moves of the solution, or of one entry, as the weight falls. */
+typedef struct {
+    double older, old, largest; /* moves */
+    double at_largest, at_peak; /* log10 of the weight, or NaN */
+    double share;               /* of an entry in the move of its block, at the result */
+    bool has_risen;
+} peak_finder;
+
+static double
+unit_of(const weight_search *s, size_t k)
+{
+    return s->units != NULL && k < s->f->budgets ? s->units[k] : 1;
+}
 
 static p2p_view
 block_of(const weight_search *s, const double *x)
@@ -35,17 +49,16 @@ block_of(const weight_search *s, const double *x)
 static double
 move_to(weight_search *s, double weight)
 {
-    const size_t bytes = s->f->dim * sizeof *s->x;
-    double distance, unused;
+    double *solution = s->x, unused;
 
     for (size_t k = 0; k < s->f->budgets + s->f->shared_count; k++)
-        s->w[k] = weight;
-    memcpy(s->x, s->last, bytes);
-    if (p2p_local_solve(s->problem, s->w, s->t, s->x, &unused) != P2P_OK)
+        s->w[k] = weight / (unit_of(s, k) * unit_of(s, k));
+    memcpy(solution, s->last, s->f->dim * sizeof *solution);
+    if (p2p_local_solve(s->problem, s->w, s->t, solution, &unused) != P2P_OK)
         return NAN;
-    distance = p2p_vec_distance(block_of(s, s->x), block_of(s, s->last));
-    memcpy(s->last, s->x, bytes);
-    return distance;
+    s->x = s->last;
+    s->last = solution;
+    return p2p_vec_distance(block_of(s, s->last), block_of(s, s->x));
 }
 
 /* Whether after / before is 10, to within 20 %. */
@@ -55,38 +68,76 @@ is_tenfold(double before, double after)
     return 8 * before < after && after < 12 * before;
 }
 
+static const peak_finder NO_MOVES = { .at_largest = NAN, .at_peak = NAN };
+
 /*
- * Returns log10 of the weight, or NaN if the solution never moves or never stops moving. Solvers are inaccurate at
- * extreme weights, so the first peak after two regular tenfold rises is used, and the largest move only if there are
- * no such rises.
+ * Note the move to the weight 10^j, which ends at the distance `size` from 0. Solvers are inaccurate at extreme
+ * weights, so the first peak after two regular tenfold rises is used, and the largest move only if there are no such
+ * rises.
  *
  * For a large w the move is proportional to 1 / w, hence the tenfold rises. A peak is located by averaging the
  * exponents of the last three moves, weighted by their lengths. A largest move that is negligible relative to the
  * solution gives no result.
  */
-static double
-find_peak(weight_search *s)
+static void
+note_move(peak_finder *p, int j, double move, double size, double share)
 {
-    double older = 0, old = 0, largest = 0, at_largest = NAN;
-    bool has_point = false, has_risen = false;
+    if (!isnan(p->at_peak))
+        return;
+    if (p->has_risen && move < p->old) {
+        p->at_peak = j + 0.5 + (2 * p->older + p->old) / (p->older + p->old + move);
+        return;
+    }
+    p->has_risen |= is_tenfold(p->older, p->old) && is_tenfold(p->old, move);
+    if (move > p->largest)
+        p->at_largest = move > 1e-3 * size ? j + 0.5 : NAN;
+    if (move > p->largest || p->has_risen)
+        p->share = share;
+    p->largest = fmax(p->largest, move);
+    p->older = p->old;
+    p->old = move;
+}
 
-    for (int j = DECADES; j >= -DECADES; j--) {
+/* Returns log10 of the weight, or NaN if the solution has never moved or never stopped moving. */
+static double
+peak_of(const peak_finder *p)
+{
+    return p->has_risen ? p->at_peak : p->at_largest;
+}
+
+/* Lower the weight until all finders have a peak. There is one for the whole block, or one for each of its entries. */
+static void
+sweep(weight_search *s, peak_finder *finders, size_t count)
+{
+    bool has_point = false, is_done = false;
+
+    for (size_t k = 0; k < count; k++)
+        finders[k] = NO_MOVES;
+    for (int j = DECADES; j >= -DECADES && !is_done; j--) {
         const double move = move_to(s, pow(10, j));
 
         if (!isfinite(move) || !has_point) {
             has_point |= isfinite(move);
             continue;
         }
-        if (has_risen && move < old)
-            return j + 0.5 + (2 * older + old) / (older + old + move);
-        has_risen |= is_tenfold(older, old) && is_tenfold(old, move);
-        if (move > largest)
-            at_largest = move > 1e-3 * p2p_vec_norm2(block_of(s, s->last)) ? j + 0.5 : NAN;
-        largest = fmax(largest, move);
-        older = old;
-        old = move;
+        is_done = true;
+        for (size_t k = 0; k < count; k++) {
+            const double own = count > 1 ? fabs(s->last[k] - s->x[k]) : move;
+            const double size = count > 1 ? fabs(s->last[k]) : p2p_vec_norm2(block_of(s, s->last));
+
+            note_move(&finders[k], j, own, size, own / move);
+            is_done &= !isnan(finders[k].at_peak);
+        }
     }
-    return has_risen ? NAN : at_largest;
+}
+
+static double
+find_peak(weight_search *s)
+{
+    peak_finder finder;
+
+    sweep(s, &finder, 1);
+    return peak_of(&finder);
 }
 
 /* Encodes log10 of a weight with both signs, so that max-consensus finds the largest and the smallest proposal. */
@@ -130,6 +181,13 @@ begin_search(p2p_problem *problem, size_t first, size_t count, double *work)
                             .last = work + 3 * f->dim };
 }
 
+static void
+aim_at_shares(weight_search *s)
+{
+    for (size_t k = 0; k < s->f->budgets; k++)
+        s->t[k] = isinf(s->f->budget_shares[k]) ? 0 : s->f->budget_shares[k];
+}
+
 /*
  * The usual target is the node's budget share, or 0. It gives no result if that is already the node's optimum, as for
  * an idle generator, so distant targets are tried next.
@@ -142,12 +200,57 @@ p2pi_admm_find_weight(p2p_problem *problem, size_t first, size_t count, double *
 
     if (count == 0)
         return found;
-    for (size_t k = 0; k < s.f->budgets; k++)
-        s.t[k] = isinf(s.f->budget_shares[k]) ? 0 : s.f->budget_shares[k];
+    aim_at_shares(&s);
     found = weight_of(find_peak(&s), USUAL_TARGET);
     for (int sign = 1; sign >= -1 && found.above == 0; sign -= 2)
         found = find_from_afar(&s, sign * distant);
     return found;
+}
+
+/* With a ratio of 1e4, ADMM takes twice the rounds or fails. Test: test_each_budget_may_have_its_own_units. */
+bool
+p2pi_admm_weights_differ(double a, double b)
+{
+    return fmax(a / b, b / a) > 1e3;
+}
+
+/*
+ * Entries that the feasible set ties together, such as the cores and the bytes of a job, peak at the same weight, and
+ * only their shares of the move show their units. Independent entries with equal curvatures look the same. If the
+ * shares matter, a second sweep in the supposed units therefore tells the two apart.
+ */
+void
+p2pi_admm_find_budget_weights(p2p_problem *problem, p2pi_admm_weight *out, double *units, double *work)
+{
+    const size_t budgets = p2p_local_table(problem)->budgets;
+    weight_search s = begin_search(problem, 0, budgets, work);
+    peak_finder *finders = (peak_finder *)(work + 4 * s.f->dim);
+    double least = 1;
+
+    _Static_assert(sizeof *finders <= (P2PI_ADMM_SEARCH_WORK - 4) * sizeof *work, "a finder fits in the work");
+    aim_at_shares(&s);
+    sweep(&s, finders, budgets);
+    for (size_t k = 0; k < budgets; k++) {
+        units[k] = isnan(peak_of(&finders[k])) ? 1 : finders[k].share;
+        least = fmin(least, units[k]);
+    }
+    if (p2pi_admm_weights_differ(1, least * least)) {
+        for (size_t k = 0; k < budgets; k++)
+            units[k] /= least;
+        s.units = units;
+        sweep(&s, finders, budgets);
+    }
+    for (size_t k = 0; k < budgets; k++)
+        out[k] = weight_of(peak_of(&finders[k]) - 2 * log10(unit_of(&s, k)), USUAL_TARGET);
+}
+
+bool
+p2pi_admm_weight_is_valid(const p2pi_admm_weight *self)
+{
+    if (self->above == 0 && self->below == 0)
+        return true;
+    return fabs(self->above - USUAL_TARGET) < USUAL_TARGET / 2. &&
+           fabs(self->below - USUAL_TARGET) < USUAL_TARGET / 2.;
 }
 
 p2pi_admm_weight
@@ -194,12 +297,11 @@ without_base_load(weight_search s, double w, double length)
 {
     double distance = 0;
 
-    for (size_t k = 0; k < s.f->budgets; k++)
-        s.t[k] = isinf(s.f->budget_shares[k]) ? 0 : s.f->budget_shares[k];
+    aim_at_shares(&s);
     if (isnan(move_to(&s, w)))
         return length;
     for (size_t k = 0; k < s.f->budgets; k++)
-        distance = fmax(distance, fabs(s.last[k] - s.t[k]));
+        distance = fmax(distance, fabs(s.last[k] - s.t[k]) / unit_of(&s, k));
     return distance >= zero_share * length ? fmin(length, distance / narrow_share) : length;
 }
 
@@ -210,17 +312,21 @@ without_base_load(weight_search s, double w, double length)
  * data or a wrong answer of the solver.
  */
 double
-p2pi_admm_find_length(p2p_problem *problem, size_t first, size_t count, double w, double *work)
+p2pi_admm_find_length(p2p_problem *problem, size_t first, size_t count, double w, const double *units, double *work)
 {
+    weight_search fresh = begin_search(problem, first, count, work);
     double largest = INFINITY, length = INFINITY, share = INFINITY;
 
-    for (size_t k = first; k < first + count && k < p2p_local_table(problem)->budgets; k++)
-        if (p2p_local_table(problem)->budget_shares[k] != 0)
-            share = fmin(share, fabs(p2p_local_table(problem)->budget_shares[k]));
+    fresh.units = units;
+    for (size_t k = first; k < first + count && k < fresh.f->budgets; k++)
+        if (fresh.f->budget_shares[k] != 0)
+            share = fmin(share, fabs(fresh.f->budget_shares[k]) / unit_of(&fresh, k));
     for (int call = 0; call < 2 && count > 0; call++) {
-        weight_search s = begin_search(problem, first, count, work);
+        weight_search s = fresh;
 
         move_to(&s, w);
+        for (size_t k = first; k < first + count; k++)
+            s.last[k] /= unit_of(&s, k);
         largest = fmin(largest, p2p_vec_norminf(block_of(&s, s.last)));
         for (size_t k = first; k < first + count; k++)
             length = fmin(length, p2pi_admm_least_length(fabs(s.last[k]), largest));
@@ -229,8 +335,7 @@ p2pi_admm_find_length(p2p_problem *problem, size_t first, size_t count, double w
         return 0;
     if (isinf(share))
         return length;
-    length = fmin(share, p2pi_admm_least_length(length, share));
-    return without_base_load(begin_search(problem, first, count, work), w, length);
+    return without_base_load(fresh, w, fmin(share, p2pi_admm_least_length(length, share)));
 }
 
 double

@@ -155,6 +155,15 @@ p2pi_couplings_restart(p2pi_couplings *self)
     remember(self);
 }
 
+void
+p2pi_couplings_clear(p2pi_couplings *self)
+{
+    self->rho = 0;
+    for (p2pi_coupling *c = self->at; c < self->at + places(self); c++)
+        c->z = c->u = 0;
+    p2pi_couplings_restart(self);
+}
+
 /*
  * Returns true if the constraint binds. The multiplier of a slack one is 0, except that a change of the data briefly
  * disturbs a price, so a price that has just appeared or is about to vanish does not count.

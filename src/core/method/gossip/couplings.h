@@ -62,6 +62,8 @@ double p2pi_least_multiplier(const p2pi_block_scale *scale);
 void p2pi_couplings_limit(p2pi_couplings *self, double rho, double ratio);
 /** Set rho unless it already has a value. */
 void p2pi_couplings_begin(p2pi_couplings *self, double rho);
+/** Reset rho and all values to 0. */
+void p2pi_couplings_clear(p2pi_couplings *self);
 /** Restart the schedule on which rho is adapted. */
 void p2pi_couplings_restart(p2pi_couplings *self);
 
