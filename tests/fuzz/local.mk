@@ -20,6 +20,7 @@ fuzz_programs = \
 	fuzz_site_stats \
 	fuzz_proxy \
 	fuzz_relay \
+	fuzz_roll_call \
 	fuzz_survey \
 	fuzz_swarm \
 	fuzz_ticket \
@@ -174,6 +175,11 @@ fuzz_bulletin_SOURCES = %D%/fuzz_bulletin.c $(wire_sources) $(fuzz_driver)
 fuzz_bulletin_CPPFLAGS = $(wire_cppflags) -DFUZZ_CORPUS=\"bulletin\"
 fuzz_bulletin_LDFLAGS = $(fuzz_ldflags)
 fuzz_bulletin_LDADD = $(internal_ldadd)
+
+fuzz_roll_call_SOURCES = %D%/fuzz_roll_call.c $(fuzz_driver)
+fuzz_roll_call_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"roll_call\"
+fuzz_roll_call_LDFLAGS = $(fuzz_ldflags)
+fuzz_roll_call_LDADD = $(internal_ldadd)
 
 # Writes corpus/wire.
 EXTRA_PROGRAMS += wire_seeds

@@ -115,25 +115,6 @@ fits_raw_tables_on_a_torus() {
 }
 check "real nodes fit raw tables on a torus despite an attacker" fits_raw_tables_on_a_torus
 
-# repeats COUNT: node 1 of the torus starts again after its run, and logs COUNT warnings about replay attacks.
-repeats() {
-    rm torus/1.log
-    torus_node 1
-    again=$!
-    wait_for 60 grep -qs "waiting for" torus/1.log && kill "$again" && ends "$again" 60 &&
-        is "$(grep -c "replaying its broadcasts" torus/1.log)" "$1" warnings
-}
-warns_of_replays() {
-    ! grep "replaying its broadcasts" torus/1.log || return 1
-    repeats 1 || return 1
-    sed '/^name:/d' torus/swarm.yaml >renamed || return 1
-    echo "name: second" >>renamed || return 1
-    mv renamed torus/swarm.yaml || return 1
-    repeats 0 || return 1
-    started=$silent
-}
-check "a site warns if that run is repeated under its name" warns_of_replays
-
 # Site 0 has a misspelt column, so its node refuses its file. check_sparse_certificate.c has the other faults. The
 # labels are 2 a plus noise, so the other sites must find a coefficient near 2.
 starts_without_a_misconfigured_site() {

@@ -25,12 +25,6 @@ void finished_run_data_read(void);
 void finished_run_record(const finished_run *self, int status);
 /** Returns true if the run had finished, and the neighbours have had enough time to restart. */
 bool finished_run_stops_waiting(const finished_run *self, const p2p_health *health, const p2p_neighbour *neighbours);
-/**
- * The signatures of a robust swarm on a sparse graph cover its name, but not the run. These functions keep a mark of
- * the name and the key beside the result of such a run, with or without checkpoints.
- */
-void finished_run_record_name(const node_request *request, p2p_swarm *swarm);
-bool finished_run_has_same_name(const node_request *request, p2p_swarm *swarm);
 /** Point to the existing result. P2P_EREFUSED: the data have changed. */
 p2p_status finished_run_print(const finished_run *self);
 

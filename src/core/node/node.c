@@ -168,23 +168,6 @@ make_machine(p2p_node *self, p2p_node_config config, const p2p_node_details *det
     return p2pi_machine_dry_run(self->driver.machine, &self->driver.limits);
 }
 
-/* A robust swarm forwards signed posts unless it is complete or a star. SECURITY.md: "Up to f colluding members". */
-static void
-warn_of_replays(const p2p_node_config *config)
-{
-    const p2pi_layout *layout = config->swarm->layout;
-    const bool forwards =
-        layout->metrics.diameter > 1 && p2p_topology_edges(layout->topology) >= p2p_swarm_size(config->swarm);
-
-    if (!forwards || p2p_swarm_tolerated(config->swarm) == 0 || config->identity == NULL)
-        return;
-    if (p2pi_run_repeats_name(config->swarm, config->rank) && config->on_log != NULL)
-        config->on_log(
-            config->user, P2P_LOG_WARNING, config->rank,
-            "a run with this `name` and these keys has already finished, and a member can disrupt this one "
-            "by replaying its broadcasts: give each run a new `name` at all sites");
-}
-
 /*
  * Create the machine and connect it to the simulated `network` or, if that is NULL, to the real one. Only a real node
  * announces a failure to its neighbours.
@@ -211,7 +194,6 @@ set_up(p2p_node *self, const p2p_node_config *config, const p2p_node_details *de
         return network == NULL ? withdraw(config, details, st, excuse) : st;
     if (network != NULL)
         return p2pi_drive_join(&self->driver, config, network);
-    warn_of_replays(config);
     P2P_TRY(open_link(self, config, details));
     return config->background ? p2pi_stepping_background(self) : P2P_OK;
 }

@@ -6,11 +6,8 @@
 #define P2PI_RUN_COUNT_H
 
 #include <p2popt/swarm.h>
-#include <stdbool.h>
 
 /** Returns the counter for this rank, endpoint and key. It starts at 0 and must be accessed atomically. */
 uint32_t *p2pi_run_count(const p2p_swarm *swarm, size_t rank);
-/** Record that this member begins a run. Returns true if it has finished one since it first used the swarm's name. */
-bool p2pi_run_repeats_name(const p2p_swarm *swarm, size_t rank);
 
 #endif
