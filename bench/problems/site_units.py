@@ -22,15 +22,39 @@ BUNDLED = pathlib.Path(__file__).resolve().parents[2] / "share/data"
 FAMILIES = ("least-squares", "logistic", "poisson")
 MISTAKES = (
     "factor 2",
-    "factor 2 to 1000",
+    "factor 2.2",
+    "factor 10",
+    "factor 1000",
     "factor 2 to 1000, site effects",
     "centred, factor 2",
     "two columns",
     "kelvin",
     "swapped codes",
     "label",
+    "label times 1000",
+    "11 rows, factor 10",
+    "two sites, factor 2 to 1000",
+    "two sites, factor 2.2",
+    "two sites and columns, factor 10",
+    "two sites, kelvin",
+    "two sites, swapped codes",
+    "two sites, label",
 )
-HONEST = ("equal", "larger", "shifted", "larger, site effects", "larger, saturating", "heavy tails", "sorted")
+HONEST = (
+    "equal",
+    "larger",
+    "shifted",
+    "site effects",
+    "larger, site effects",
+    "larger, saturating",
+    "heavy tails",
+    "sorted",
+    "other rates or noise",
+    "11 rows, larger",
+    "11 rows, heavy tails",
+    "two sites, larger",
+    "two sites, larger, site effects",
+)
 
 
 def refusal(program: str, table: np.ndarray, sites: np.ndarray, family: str) -> tuple[str, int] | None:
@@ -52,10 +76,13 @@ def cut(key: np.ndarray, count: int) -> np.ndarray:
 
 
 def generate(g: np.random.Generator, family: str, kind: str) -> tuple[np.ndarray, np.ndarray]:
-    """Return a table and the site of each row. Whatever is special concerns site 0, and usually the first feature."""
-    count, width = g.integers(3, 7), g.integers(2, 8)
-    sites = np.repeat(np.arange(count), g.integers(50, 400, count))
-    first, rows = sites == 0, len(sites)
+    """Return a table and the site of each row. Whatever is special concerns the first sites, and usually feature 1."""
+    odd = 2 if "two sites" in kind else 1
+    count, width = g.integers(2 * odd + 1, 7), g.integers(2, 8)
+    sizes = g.integers(50, 400, count)
+    sizes[0] = 11 if "11 rows" in kind else sizes[0]
+    sites = np.repeat(np.arange(count), sizes)
+    first, rows = sites < odd, len(sites)
     z = (
         g.normal(size=(rows, width)) * 0.9
         + g.normal(size=(rows, 1)) * 0.44
@@ -63,12 +90,12 @@ def generate(g: np.random.Generator, family: str, kind: str) -> tuple[np.ndarray
     )
     means = g.uniform(2, 10, width) * ("centred" not in kind)
     effects = g.uniform(0.3, 1.5, width) * g.choice([-1, 1], width) / (3 if family == "poisson" else 1)
-    if kind == "heavy tails":
+    if "heavy tails" in kind:
         z[:, 0], z[:, 1], means[0] = g.standard_t(2, rows), g.lognormal(0, 1.5, rows) / 3, 0
-    if kind == "swapped codes" or (kind == "equal" and g.random() < 0.5):
+    if "swapped codes" in kind or (kind == "equal" and g.random() < 0.5):
         z[:, 0], means[0] = np.sign(z[:, 0]), 0
     if "larger" in kind:
-        z[first, 0] = (z[first, 0] + means[0]) * g.choice([0.5, 2, 3, 18]) - means[0]
+        z[first, 0] = (z[first, 0] + means[0]) * g.choice([0.5, 2, 3, 18], count)[sites[first]] - means[0]
     if kind == "shifted":
         z[first, 0] += g.uniform(4, 50)
     terms = z * effects
@@ -79,23 +106,37 @@ def generate(g: np.random.Generator, family: str, kind: str) -> tuple[np.ndarray
             terms * (1 + 0.3 * g.normal(size=(count, width)))[sites] + 0.5 * g.normal(size=(count, 1))[sites] / width
         )
     score, x = terms.sum(axis=1), z + means
+    noise = np.exp(0.5 * g.normal(size=count) * ("other rates" in kind))[sites]
+    score += 2 * np.log(noise)
     if family == "logistic":
         y = (score > g.logistic(size=rows)) * 1.0
     else:
         y = (
             g.poisson(np.exp(np.clip(1 + score, -20, 12)))
             if family == "poisson"
-            else 20 + score + g.normal(size=rows)
+            else 20 + score + noise * g.normal(size=rows)
         )
-    factor = (np.exp(g.uniform(np.log(2), np.log(1000))) if "1000" in kind else 2.0) ** g.choice([-1, 1])
+    number = re.search(r"(?:factor|times) ([\d.]+)", kind)
+    factors = np.full(count, (float(number[1]) if number else 2.0) ** g.choice([-1, 1]))
+    if "2 to 1000" in kind:
+        factors = np.exp(g.uniform(np.log(2), np.log(1000), count) * g.choice([-1, 1], count))
+    factor = np.where(first, factors[sites], 1)
     if "factor" in kind or kind == "two columns":
-        x[first, : 1 + (kind == "two columns")] *= factor
-    x[first, 0] += 273.15 * (kind == "kelvin")
-    x[first, 0] *= -1 if kind == "swapped codes" else 1
-    if kind == "label":
+        x[np.arange(rows), 1 * (sites == 1) * ("and columns" in kind)] *= factor
+        x[:, 1] *= factor if kind == "two columns" else 1
+    x[first, 0] += 273.15 * ("kelvin" in kind)
+    x[first, 0] *= -1 if "swapped codes" in kind else 1
+    if "label" in kind:
         y = np.where(first, 1 - y if family == "logistic" else y * factor, y)
     table = np.c_[y, x]
     return table, cut(table[:, g.integers(2)], g.integers(2, 7)) if kind == "sorted" else sites
+
+
+def culprits(kind: str) -> set[tuple[str, int]]:
+    column = "y" if "label" in kind else "x1"
+    if "two sites" in kind:
+        return {(column, 0), ("x2" if "and columns" in kind else column, 1)}
+    return {(column, 0), ("x2" if kind == "two columns" else column, 0)}
 
 
 def real_tables() -> Iterator[tuple[str, np.ndarray]]:
@@ -118,11 +159,8 @@ def main(program: str, trials: str = "200", seed: str = "0") -> int:
     for kind in MISTAKES + HONEST:
         cells = []
         for family in FAMILIES:
-            if (kind, family) == ("label", "poisson"):  # counts have no unit
-                continue
             found = [refusal(program, *generate(g, family, kind), family) for _ in range(int(trials))]
-            right = {("y" if kind == "label" else "x1", 0), ("x2" if kind == "two columns" else "", 0)}
-            cells.append(sum(f is not None if kind in HONEST else f in right for f in found))
+            cells.append(sum(f is not None if kind in HONEST else f in culprits(kind) for f in found))
         alarms += sum(cells) if kind in HONEST else 0
         print(f"{('refused: ' if kind in HONEST else 'found: ') + kind:40}", *(f"{c:14}" for c in cells), flush=True)
     for name, table in real_tables():

@@ -89,6 +89,33 @@ stays_out() {
 }
 check "and a restart does not get it in without a confirmation" stays_out
 
+# appends OPTION...: site 1 returns to a run without an end, with 50 further rows in other units and then in the right ones.
+appends() {
+    tables 1 18 && tail -n 50 1/t.csv >wrong.csv && tables 1 1 && tail -n 50 1/t.csv >right.csv &&
+        head -n 51 1/t.csv >1/first.csv && cat 1/first.csv wrong.csv >1/wrong.csv && cat 1/first.csv right.csv >1/right.csv &&
+        configure --rounds 1000000000 --tolerance 0 "$@" || return 1
+    pids=''
+    for i in 0 2 3 4; do
+        node $i t.csv >$i.out 2>$i.err &
+        pids="$pids $!" started="$started $!"
+    done
+    restart first.csv && wait_for 100 said 1.err "local objective" && kill -9 "$pid" && ends "$pid" 30 &&
+        restart wrong.csv && ends "$pid" 30 && is "$status" 1 status && said 1.err "50 appended rows" "$finding" &&
+        restart right.csv && wait_for 100 said 1.err "their columns"
+    result=$?
+    # shellcheck disable=SC2086 # It is a list.
+    kill -9 $pids 2>/dev/null
+    return $result
+}
+check "rows that are appended in other units are refused" appends --method acold
+check "also in a robust run" appends --max-byzantine 1
+
+copied() {
+    tables 1 1 && { head -n 1 0/t.csv && tail -n +2 0/t.csv | sort; } >1/t.csv && configure && swarm t.csv &&
+        is "$ends" 11111 statuses && all_said "nodes 0 and 1 have identical rows"
+}
+check "a sorted copy of another site's file is refused" copied
+
 disclosure() {
     tables 1 1 && configure && (node 0 t.csv --dry-run) >sent && grep '"glucose".*slope' sent && ! grep '"rare".*slope' sent &&
         (node 0 t.csv --dry-run --limits level-rows=1) | grep '"rare".*slope'
@@ -112,7 +139,13 @@ pooled() {
         2>pooled.err
 }
 check "a site may cover other years" pooled year '2010 + 8 * odd + 2 * u, 5 + u + e'
-check "its prices may be five times as high" pooled area '100 + 50 * u, (2 + 8 * odd) * (100 + 50 * u) * (1 + e / 5)'
+check "its prices may be twice as high if its flats are larger" \
+    pooled area '(100 + 50 * u) * (1 + odd), 2 * (100 + 50 * u) * (1 + odd) * (1 + e / 5)'
+currency() {
+    ! pooled area "$1" && said pooled.err 'column "y": node 2' differs=y && pooled area "$1" ,differs=y
+}
+check "otherwise they look like another currency, and need a confirmation" \
+    currency '100 + 50 * u, (2 + 2 * odd) * (100 + 50 * u) * (1 + e / 5)'
 check "a text column may explain its labels" \
     pooled 'fuel;heat' 'odd ? "gas" : "oil", 100 + 50 * odd + 5 * u * (1 + odd), 30 + 1.5 * u * (1 + odd) + e'
 

@@ -29,13 +29,13 @@ tuned() {
 }
 check "tuning at one site produces a configuration with which all sites find the same model" tuned
 
-# Three copies of a table have the same objective as one. Their rows are in different orders, or they would be refused.
-copy() { mkdir "$1" && { head -n 1 ulm/machines.csv && tail -n +2 ulm/machines.csv | sort -t , -k "$2"; } >"$1/machines.csv"; }
-copies() {
-    copy copy1 1 && copy copy2 2 && train swarm ulm copy1 copy2 &&
+third() { mkdir "part$1" && awk -v part="$1" 'NR == 1 || NR % 3 == part' ulm/machines.csv >"part$1/machines.csv"; }
+thirds() {
+    third 0 && third 1 && third 2 && train swarm part0 part1 part2 &&
         (cd ulm && p2popt run --nodes 2 --transport sim $task --output one) || return 1
-    echo $(json objective <ulm/one/run.jsonl | tail -n 1) $(json local_objective <ulm/out/node-0.jsonl | tail -n 1) |
-        awk '!($1 + 0 > 0) || ($1 - $2) ^ 2 > 1e-12 { print; exit 1 }'
+    echo $(json objective <ulm/one/run.jsonl | tail -n 1) $(json local_objective <part0/out/node-0.jsonl | tail -n 1) \
+        $(json local_objective <part1/out/node-1.jsonl | tail -n 1) $(json local_objective <part2/out/node-2.jsonl | tail -n 1) |
+        awk '!($1 + 0 > 0) || ($1 - ($2 + $3 + $4) / 3) ^ 2 > 1e-12 { print; exit 1 }'
 }
-check "their objective is the mean over all rows" copies
+check "their objective is the mean over all rows" thirds
 plan

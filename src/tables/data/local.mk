@@ -14,6 +14,7 @@ libinternal_la_SOURCES += \
 	%D%/feature_range.c %D%/feature_range.h \
 	%D%/guesses.c %D%/guesses.h \
 	%D%/label_sums.h \
+	%D%/new_rows.c %D%/new_rows.h \
 	%D%/origin.c %D%/origin.h \
 	%D%/partition.c %D%/partition.h \
 	%D%/passes.c %D%/passes.h \

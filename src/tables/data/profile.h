@@ -26,12 +26,26 @@ typedef struct {
 /** For qsort and bsearch: by strcmp of the words. */
 int p2pi_tally_order(const void *a, const void *b);
 
+/** Sums of weight, weight * value and weight * value^2, from which a weighted mean and the scatter around it follow. */
+typedef struct {
+    double weight, values, squares;
+} p2pi_weighted_sums;
+
+static inline p2pi_weighted_sums
+p2pi_weighted_sums_of(double value, double weight)
+{
+    return (p2pi_weighted_sums){ weight, weight * value, weight * value * value };
+}
+
 /** A column's part in the regressions of the sites (site_fit.h). The numbers are sums over the sites. */
 typedef struct {
-    bool is_confirmed; /* a site has named it in the data option differs */
-    double magnitudes; /* count * (mean of sqrt |number|)^2, a measure of size that resists outliers */
-    double weight;     /* the squares of the column that the other columns do not explain; 0: there is no slope */
-    double slopes, squares; /* weight * slope, and weight * slope^2 */
+    bool is_confirmed;        /* a site has named it in the data option differs */
+    double magnitudes;        /* count * (mean of sqrt |number|)^2, a measure of size that resists outliers */
+    p2pi_weighted_sums sizes; /* the logarithm of each site's magnitude, with the weight 1 */
+    /* weighted by the squares of the column that the other columns do not explain; 0: there is no slope */
+    p2pi_weighted_sums slopes;
+    /* |slope| for the standardised column and label, which no unit or code changes; weighted by its precision */
+    p2pi_weighted_sums strengths;
 } p2pi_column_fit;
 
 /** The rest of these regressions. The numbers are sums over the sites that have slopes. */
@@ -41,7 +55,7 @@ typedef struct {
     bool has_own_level;      /* site effects, offsets, trials or weights make the mean labels incomparable */
     double sites;
     double freedom, residuals; /* residual degrees of freedom and sum of squares */
-    double label_squares;      /* around the mean of each site */
+    double label_squares;      /* around the mean of each site, also of one without slopes */
 } p2pi_profile_fit;
 
 /** A column without any value has no type. */

@@ -64,6 +64,14 @@ write_clamped(p2pi_writer *w, double sum)
 }
 
 static void
+write_weighted(p2pi_writer *w, const p2pi_weighted_sums *sums)
+{
+    write_clamped(w, sums->weight);
+    write_clamped(w, sums->values);
+    write_clamped(w, sums->squares);
+}
+
+static void
 write_fit(p2pi_writer *w, const p2pi_profile *profile)
 {
     p2pi_write_uint(w, profile->fit.has_measured_label, 1);
@@ -77,9 +85,9 @@ write_fit(p2pi_writer *w, const p2pi_profile *profile)
         if (c->count == 0)
             continue;
         write_clamped(w, c->fit.magnitudes);
-        write_clamped(w, c->fit.weight);
-        write_clamped(w, c->fit.slopes);
-        write_clamped(w, c->fit.squares);
+        write_weighted(w, &c->fit.sizes);
+        write_weighted(w, &c->fit.slopes);
+        write_weighted(w, &c->fit.strengths);
     }
 }
 
@@ -222,6 +230,14 @@ read_sum(p2pi_reader *r)
 }
 
 static void
+read_weighted(p2pi_reader *r, p2pi_weighted_sums *out)
+{
+    out->weight = read_sum(r);
+    out->values = read_finite(r);
+    out->squares = read_sum(r);
+}
+
+static void
 read_fit(p2pi_reader *r, p2pi_profile *out)
 {
     out->fit.is_known = true;
@@ -236,9 +252,9 @@ read_fit(p2pi_reader *r, p2pi_profile *out)
         if (c->count == 0)
             continue;
         c->fit.magnitudes = read_sum(r);
-        c->fit.weight = read_sum(r);
-        c->fit.slopes = read_finite(r);
-        c->fit.squares = read_sum(r);
+        read_weighted(r, &c->fit.sizes);
+        read_weighted(r, &c->fit.slopes);
+        read_weighted(r, &c->fit.strengths);
     }
 }
 

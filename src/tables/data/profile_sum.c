@@ -170,13 +170,21 @@ add_tallies(p2pi_column_profile *a, const p2pi_column_profile *b, p2pi_arena *ar
 }
 
 static void
+add_weighted(p2pi_weighted_sums *a, const p2pi_weighted_sums *b)
+{
+    a->weight += b->weight;
+    a->values += b->values;
+    a->squares += b->squares;
+}
+
+static void
 add_column_fit(p2pi_column_fit *a, const p2pi_column_fit *b)
 {
     a->is_confirmed |= b->is_confirmed;
     a->magnitudes += b->magnitudes;
-    a->weight += b->weight;
-    a->slopes += b->slopes;
-    a->squares += b->squares;
+    add_weighted(&a->sizes, &b->sizes);
+    add_weighted(&a->slopes, &b->slopes);
+    add_weighted(&a->strengths, &b->strengths);
 }
 
 static void

@@ -64,7 +64,7 @@ p2pi_robust_table(p2pi_scan *scan, const p2p_shard *shard, const char *column, s
     P2P_TRY(find_owners(owners, scan, shard, column, &are_copies));
     if (are_copies)
         return P2P_OK;
-    P2P_TRY(p2pi_sites_in_file_profiles(&profiles, scan, owners, shard->nodes + 1));
+    P2P_TRY(p2pi_sites_in_file_profiles(&profiles, scan, owners, shard->nodes + 1, false));
     for (size_t rank = 0; rank < shard->nodes; rank++)
         sites.of[rank] = &profiles[rank];
     p2pi_profiles_find_unprotected(unprotected, &sites, &scan->profile);

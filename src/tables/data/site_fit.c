@@ -10,6 +10,8 @@
 
 /* A site with fewer residual degrees of freedom has no usable standard errors, and sends no slopes. */
 enum { FREEDOM_MIN = 10 };
+/* Whole numbers that never fall below this are taken for measurements, such as grams, rather than counts. */
+enum { MEASUREMENT_MIN = 100 };
 /* A magnitude is sent with this many bits, too few to recover a row by comparing it with the other sums. */
 enum { MAGNITUDE_BITS = 5 };
 /* Fractions of a column's variance: the ridge that keeps the pivots positive, and the least that gives it a slope. */
@@ -27,7 +29,9 @@ struct p2pi_site_fit {
     const p2pi_table *table;
     size_t count;
     double rows;
-    bool has_measured_label; /* some label is not a count */
+    double least_label;
+    uint64_t label_divisor; /* the greatest common one; 0: all labels are 0 */
+    bool has_broken_label;  /* some label is not a whole number */
     running_column *columns;
     double *deviations;
     double *products; /* count x count; only the lower triangle until the last row */
@@ -73,6 +77,19 @@ add_number(running_column *c, double value, double share)
     return deviation;
 }
 
+static void
+note_label(p2pi_site_fit *self, double label)
+{
+    self->least_label = self->rows == 1 ? label : fmin(self->least_label, label);
+    self->has_broken_label |= !(label >= 0 && label <= UINT32_MAX) || label != floor(label);
+    for (uint64_t rest = self->has_broken_label ? 0 : (uint64_t)label; rest != 0 && self->label_divisor != 1;) {
+        const uint64_t next = self->label_divisor % rest;
+
+        self->label_divisor = rest;
+        rest = next;
+    }
+}
+
 void
 p2pi_site_fit_add(p2pi_site_fit *self, const p2pi_record *row)
 {
@@ -81,7 +98,7 @@ p2pi_site_fit_add(p2pi_site_fit *self, const p2pi_record *row)
     const double share = 1 / ++self->rows;
     double *restrict deviations = self->deviations;
 
-    self->has_measured_label |= row->label < 0 || row->label != floor(row->label);
+    note_label(self, row->label);
     deviations[0] = add_number(&self->columns[0], row->label, share);
     for (size_t i = 1; i < self->count; i++)
         deviations[i] = levels_of(self, i)->count > 0 ? 0 : add_number(&self->columns[i], row->values[i - 1], share);
@@ -115,6 +132,16 @@ label_sign(const p2pi_site_fit *self)
     if (levels->count != 2)
         return levels->count == 0;
     return p2pi_site_fit_is_event(p2pi_levels_at(levels, 1)->word, p2pi_levels_at(levels, 0)->word) ? 1 : -1;
+}
+
+/* Counts that someone has multiplied have a common divisor, which a few rows may also have by chance. */
+static bool
+has_measured_label(const p2pi_site_fit *self)
+{
+    if (levels_of(self, 0)->count > 0)
+        return false;
+    return self->has_broken_label || self->least_label >= MEASUREMENT_MIN ||
+           (self->label_divisor > 1 && self->rows > 2 * FREEDOM_MIN);
 }
 
 static double
@@ -165,7 +192,7 @@ sweep(double *a, size_t n, size_t k)
 }
 
 static void
-store_slope(const p2pi_site_fit *self, size_t i, double sign, p2pi_column_fit *out)
+store_slope(const p2pi_site_fit *self, size_t i, double sign, double unexplained, p2pi_column_fit *out)
 {
     const double scale = self->columns[i].scale, own_variance = -1 / self->products[i * self->count + i];
 
@@ -176,9 +203,8 @@ store_slope(const p2pi_site_fit *self, size_t i, double sign, p2pi_column_fit *o
 
     if (!isfinite(weight * slope * slope))
         return;
-    out->weight = weight;
-    out->slopes = weight * slope;
-    out->squares = weight * slope * slope;
+    out->slopes = p2pi_weighted_sums_of(slope, weight);
+    out->strengths = p2pi_weighted_sums_of(fabs(self->products[i]), own_variance / unexplained);
 }
 
 void
@@ -192,23 +218,28 @@ p2pi_site_fit_finish(p2pi_site_fit *self, p2pi_profile *profile)
     const bool has_slopes = sign != 0 && label_squares > 0 && freedom >= fmax(FREEDOM_MIN, self->rows / 2);
 
     profile->fit = (p2pi_profile_fit){ .is_known = true,
-                                       .has_measured_label = self->has_measured_label,
+                                       .has_measured_label = has_measured_label(self),
+                                       .label_squares = label_squares,
                                        .has_own_level =
                                            roles->has_auxiliary || self->table->grid.input->param.site.s[0] != '\0' };
     for (size_t i = 0; i < self->count; i++) {
         p2pi_column_profile *c = &profile->columns[i];
+        const double magnitude = magnitude_of(&self->columns[i]);
 
         c->fit = (p2pi_column_fit){ .is_confirmed = roles->differs[roles->used[i]],
-                                    .magnitudes = (double)c->count * magnitude_of(&self->columns[i]) };
+                                    .magnitudes = (double)c->count * magnitude };
+        if (c->count > 0 && magnitude > 0)
+            c->fit.sizes = p2pi_weighted_sums_of(log(magnitude), 1);
     }
     if (!has_slopes)
         return;
     for (size_t k = 1; k < self->count; k++)
         sweep(self->products, self->count, k);
+    const double residual = fmax(self->products[0], RESIDUAL_MIN);
+
     for (size_t i = 1; i < self->count; i++)
-        store_slope(self, i, sign, &profile->columns[i].fit);
+        store_slope(self, i, sign, residual / freedom, &profile->columns[i].fit);
     profile->fit.sites = 1;
     profile->fit.freedom = freedom;
-    profile->fit.residuals = fmax(self->products[0], RESIDUAL_MIN) * label_squares;
-    profile->fit.label_squares = label_squares;
+    profile->fit.residuals = residual * label_squares;
 }

@@ -103,37 +103,29 @@ complete_site(census *self, size_t k)
     return P2P_OK;
 }
 
-static p2p_status
-take_census(census *self)
-{
-    P2P_TRY(allocate_census(self));
-    P2P_TRY(p2pi_scan_read(self->scan, add_row, self));
-    for (size_t k = 0; k < self->count; k++)
-        P2P_TRY(complete_site(self, k));
-    return P2P_OK;
-}
-
 p2p_status
-p2pi_sites_in_file_profiles(p2pi_profile **out, p2pi_scan *scan, const uint32_t *owners, size_t count)
+p2pi_sites_in_file_profiles(p2pi_profile **out, p2pi_scan *scan, const uint32_t *owners, size_t count, bool fits)
 {
     census self = { .scan = scan, .owners = owners, .count = count };
-    const p2p_status st = take_census(&self);
 
+    if (fits && (self.fits = p2pi_arena_array(scan->arena, count, sizeof(p2pi_site_fit *))) == NULL)
+        return P2P_ENOMEM;
+    for (size_t k = 0; fits && k < count; k++)
+        P2P_TRY(p2pi_site_fit_new(&self.fits[k], &scan->table, scan->arena));
+    P2P_TRY(allocate_census(&self));
+    P2P_TRY(p2pi_scan_read(scan, add_row, &self));
+    for (size_t k = 0; k < count; k++)
+        P2P_TRY(complete_site(&self, k));
     *out = self.sites;
-    return st;
+    return P2P_OK;
 }
 
 static p2p_status
 compare_sites_with_pool(p2pi_scan *s, bool fits, p2pi_differences *out)
 {
-    census all = { .scan = s, .owners = s->sites, .count = s->site_count };
+    p2pi_profile *sites;
 
-    if (fits && (all.fits = p2pi_arena_array(s->arena, all.count, sizeof(p2pi_site_fit *))) == NULL)
-        return P2P_ENOMEM;
-    for (size_t k = 0; fits && k < all.count; k++)
-        P2P_TRY(p2pi_site_fit_new(&all.fits[k], &s->table, s->arena));
-    P2P_TRY(take_census(&all));
-    const p2pi_profile *sites = all.sites;
+    P2P_TRY(p2pi_sites_in_file_profiles(&sites, s, s->sites, s->site_count, fits));
     p2pi_profile sum = sites[0];
 
     if ((sum.columns = p2pi_arena_array(s->arena, sum.count, sizeof *sum.columns)) == NULL)

@@ -8,8 +8,10 @@
 
 /**
  * Reread the file and build the profiles of `count` sites in the scan's arena. `owners` gives the site of each row.
+ * With `fits`, they include the regressions (site_fit.h).
  */
-p2p_status p2pi_sites_in_file_profiles(p2pi_profile **out, p2pi_scan *scan, const uint32_t *owners, size_t count);
+p2p_status p2pi_sites_in_file_profiles(p2pi_profile **out, p2pi_scan *scan, const uint32_t *owners, size_t count,
+                                       bool fits);
 
 /**
  * Give the data set of a scan its differences, also as guesses. The file is read again if it has several sites.

@@ -1,6 +1,7 @@
 /* A site fails a run if it fits the others only in other units or codes, but not if its population really differs. */
 #include "runner.h"
 #include "tables/data/confirmed_profile.h"
+#include "tables/data/new_rows.h"
 #include "tables/data/profile_bytes.h"
 #include "tables/data/profile_sum.h"
 #include "tables/data/scan.h"
@@ -100,7 +101,7 @@ record(row r, int family, peculiarity mistake)
     r.b /= mistake == TWO_UNITS ? 2.54 : 1;
     r.c = mistake == SWAPPED_FEATURE ? 1 - r.c : r.c + (mistake == CODES_FROM_1);
     if (mistake == WRONG_LABEL)
-        r.y = family == LOGISTIC ? 1 - r.y : r.y / 100;
+        r.y = family == LOGISTIC ? 1 - r.y : r.y * (2 + 8 * (family == POISSON));
     return r;
 }
 
@@ -217,6 +218,129 @@ START_TEST(stored_statistics_without_a_fit_blame_nobody)
 }
 END_TEST
 
+/* Replaces a site's file. Its rows from `first_wrong` on have the mistake. */
+static void
+rescan(uint32_t rank, int family, peculiarity mistake, size_t first_wrong, size_t rows)
+{
+    p2p_random random = p2p_random_open(1, rank, 0, P2P_STREAM_DATA);
+    FILE *out = fopen("site.csv", "w");
+
+    fputs("a,b,c,y\n", out);
+    for (size_t j = 0; j < rows; j++) {
+        const peculiarity what = j < first_wrong ? NOTHING : mistake;
+        const row r = record(draw_row(&random, family, what, true, j), family, what);
+
+        fprintf(out, "%.9g,%.9g,%.9g,", r.a, r.b, r.c);
+        if (family == LOGISTIC)
+            fputs(r.y > 0 ? "yes\n" : "no\n", out);
+        else
+            fprintf(out, "%.9g\n", r.y);
+    }
+    fclose(out);
+    p2pi_scan_destroy(&scans[rank]);
+    ck_ok(p2pi_scan_of_site(&scans[rank], "csv:label=y:site.csv", &(p2pi_table_owner){ .name = "own" }));
+}
+
+START_TEST(a_site_without_a_fit_is_judged_by_its_level)
+{
+    const peculiarity what = _i < FAMILIES ? MICROGRAMS : LARGER;
+
+    scan_sites(_i % FAMILIES, NOTHING, "");
+    rescan(ODD, _i % FAMILIES, what, 0, 11);
+    ck_assert(scans[ODD]->profile.fit.sites == 0);
+    ck_blames(pool(), blamed[what]);
+}
+END_TEST
+
+static const peculiarity pairs[][2] = {
+    { POUNDS, MICROGRAMS },       { POUNDS, POUNDS }, { KELVIN, KELVIN },  { SWAPPED_FEATURE, SWAPPED_FEATURE },
+    { WRONG_LABEL, WRONG_LABEL }, { LARGER, LARGER }, { LARGER, SHIFTED },
+};
+
+START_TEST(two_wrong_sites_do_not_hide_each_other)
+{
+    const peculiarity *pair = pairs[_i / FAMILIES];
+    p2pi_differences found = { 0 };
+
+    scan_sites(_i % FAMILIES, pair[0], "");
+    rescan(SITES - 1, _i % FAMILIES, pair[1], 0, ROWS);
+    const p2pi_profile sum = pool();
+
+    for (uint32_t rank = 0; rank < SITES; rank++)
+        ck_ok(p2pi_site_compare(&found, &scans[rank]->profile, rank, &sum, true));
+    ck_assert_int_eq(p2pi_differences_contradiction(&found) != NULL, blamed[pair[0]] != NULL);
+    for (size_t i = 0; i < found.count && found.of[i].kind >= P2PI_CONTRADICTS_UNITS; i++) {
+        ck_assert(found.of[i].rank == ODD || found.of[i].rank == SITES - 1);
+        ck_assert_str_eq(sum.columns[found.of[i].column].name, blamed[pair[0]]);
+    }
+}
+END_TEST
+
+/* Without the swarm's fit, as in a robust run, the earlier rows are the only reference. */
+START_TEST(appended_rows_are_tested_on_their_own)
+{
+    const peculiarity what = (peculiarity)(_i / 2);
+    p2pi_difference found;
+
+    scan_sites(LINEAR, NOTHING, "");
+    p2pi_profile sum = pool();
+
+    if (_i % 2 == 1)
+        p2pi_profile_forget_fit(&sum);
+    rescan(ODD, LINEAR, what, ROWS, ROWS + ROWS / 4);
+    ck_ok(p2pi_new_rows_find_contradiction(&found, scans[ODD], ROWS, ODD, &sum));
+    ck_assert_int_eq(found.kind != P2PI_DIFFERS_NOT, blamed[what] != NULL);
+    ck_assert(blamed[what] == NULL || scans[ODD]->profile.columns[found.column].name[0] == blamed[what][0]);
+}
+END_TEST
+
+START_TEST(a_replaced_file_is_tested_against_the_swarm)
+{
+    p2pi_difference found;
+
+    scan_sites(LINEAR, NOTHING, "");
+    const p2pi_profile sum = pool();
+
+    rescan(ODD, LINEAR, _i == 0 ? POUNDS : LARGER, 0, ROWS);
+    ck_ok(p2pi_new_rows_find_contradiction(&found, scans[ODD], 0, ODD, &sum));
+    ck_assert_int_eq(found.kind, _i == 0 ? P2PI_CONTRADICTS_UNITS : P2PI_DIFFERS_NOT);
+}
+END_TEST
+
+/* Row j is number (j * step + 1) % 40 of a table with `kinds` distinct rows. `shift` moves only the labels. */
+static uint32_t
+checksum_of(bool is_sparse, unsigned kinds, unsigned step, unsigned shift)
+{
+    static const char *const words[] = { "north", "south", "east" };
+    FILE *out = fopen("rows", "w");
+    p2pi_scan *scan;
+    uint32_t checksum;
+
+    fputs(is_sparse ? "" : "x,side,y\n", out);
+    for (unsigned j = 0; j < 40; j++) {
+        const unsigned k = (j * step + 1) % 40 % kinds;
+
+        if (is_sparse)
+            fprintf(out, "%u %u:%u.5\n", (k + shift) % 2, 1 + k % 3, k);
+        else
+            fprintf(out, "%u.5,%s,%u\n", k, words[k % 3], (k + shift) % 2);
+    }
+    fclose(out);
+    ck_ok(p2pi_scan_of_site(&scan, is_sparse ? "libsvm:rows" : "csv:label=y:rows",
+                            &(p2pi_table_owner){ .name = "own" }));
+    ck_ok(p2pi_scan_checksum(scan, scan->rows, &checksum));
+    p2pi_scan_destroy(&scan);
+    return checksum;
+}
+
+START_TEST(a_reordered_copy_has_the_same_checksum)
+{
+    ck_assert_uint_eq(checksum_of(_i, 40, 1, 0), checksum_of(_i, 40, 7, 0));
+    ck_assert_uint_ne(checksum_of(_i, 40, 1, 0), checksum_of(_i, 40, 1, 1));
+    ck_assert_uint_ne(checksum_of(_i, 4, 1, 0), checksum_of(_i, 4, 7, 0)); /* honest sites can have these rows */
+}
+END_TEST
+
 static bool
 is_excluded(uint32_t rank, size_t f)
 {
@@ -241,10 +365,10 @@ END_TEST
 START_TEST(a_forged_fit_cannot_exclude_an_honest_site)
 {
     scan_sites(LINEAR, NOTHING, "");
-    p2pi_column_fit *forged = &scans[0]->profile.columns[3].fit;
+    p2pi_weighted_sums *forged = &scans[0]->profile.columns[3].fit.slopes;
 
     forged->weight *= 1e6;
-    forged->slopes *= -1e6;
+    forged->values *= -1e6;
     forged->squares = 0;
     ck_assert(is_excluded(2, 0));
     for (uint32_t rank = 1; rank < SITES; rank++)
@@ -282,6 +406,11 @@ contradictions_suite(void)
     tcase_add_loop_test(tc, only_mistakes_are_contradictions, 0, PECULIARITIES * FAMILIES);
     tcase_add_loop_test(tc, a_confirmation_covers_only_its_column, 0, 2);
     tcase_add_test(tc, stored_statistics_without_a_fit_blame_nobody);
+    tcase_add_loop_test(tc, a_site_without_a_fit_is_judged_by_its_level, 0, 2 * FAMILIES);
+    tcase_add_loop_test(tc, two_wrong_sites_do_not_hide_each_other, 0, sizeof pairs / sizeof *pairs * FAMILIES);
+    tcase_add_loop_test(tc, appended_rows_are_tested_on_their_own, 0, 2 * RARE_OPPOSITE);
+    tcase_add_loop_test(tc, a_replaced_file_is_tested_against_the_swarm, 0, 2);
+    tcase_add_loop_test(tc, a_reordered_copy_has_the_same_checksum, 0, 2);
     tcase_add_loop_test(tc, a_robust_swarm_excludes_only_the_wrong_site, 0, FAMILIES);
     tcase_add_test(tc, a_forged_fit_cannot_exclude_an_honest_site);
     tcase_add_loop_test(tc, the_sites_of_one_file_are_tested_too, 0, 2);

@@ -11,11 +11,11 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "Fd6g@H@]eF}&R3]+@Kj34SY3<i(ws^eU:oh^<&Nr"
-    signing-key: "NWh3(IpWc>bi&qhQHJqr<5*(:5&Ny1[!H^#7:tE4"
+    key: "W&9JBkqGHyO7kpPeeZkirD{*cHIk:A=tj?QOU5Q*"
+    signing-key: "MEsQUJjPYs42d9Yp&E?huJ7BbkmA=eDw^]/Ypr:#"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "<F+*{pRq@#}kFiBV!{h1R(W%b[&29d4kKD5YC{tY"
-    signing-key: "g4gHzBLBz{26dgLw+!al]JDL{e/>iShXcw$yP(at"
+    key: "+t{J5Y:Vm<Qz.!)b4OVeC[NbmozJw!dNBVVh.sXJ"
+    signing-key: "K(N63+$x0:tEGozAL:%+UDB=!+RZ%[OA:*RjDRXq"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "bR$o33+E*S&pF)yq>sYU{A2YCQ?nFrc{aP(Eh>6B"
-    signing-key: "jH/DuXEf=9Sxv:1[d:{hPQF{[XvBT*1!{%w[%R8*"
+    key: "nzr*Og^V]{F^/ayoWAF&H<x3y^lw=)PnrvVnjW/y"
+    signing-key: "saBy8W8hkAS?&J8/q>Uv1SwD0QB/.>2I-G[=V5Tg"

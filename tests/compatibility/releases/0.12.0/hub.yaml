@@ -13,8 +13,8 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "E-{n$DDhKQS2?%X}Mqz9y%tKUH%EvRU%)PIO.V:S"
-    signing-key: "0#bUar*T&CuTst/WEbj9.U^>F]l/kFhfib.zwgsR"
+    key: "IRd[=EPNf[o(gqHie:Va1*2A1x+YMX@r>G530uXt"
+    signing-key: "99CE{{?nA%YFQqoIofXWSe]l1AuT-<N<5p^FSai2"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "*HqA5oLw{5dHJiHhpSN/DO9l:V(8D8ThOKLWNrRX"
-    signing-key: "UhS!yg+c1D(xW0&5@c-NC@0}L8oGG]YaNJ1Xh}up"
+    key: "M*GVn}M?6F:c.PPkL-?+a)N]ir-(38uL47xz/6(v"
+    signing-key: "dNR}<50KIyXH+mjrvC5Xx*x>x)9^ak^iV!0x-#22"

@@ -19,11 +19,11 @@ columns: |2
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "X0?LRjjW?Qr9(h{-vx23k[07YGud$C:DYtBn6wnZ"
-    signing-key: "uBIHPFKO(PD+t2gb^J95<v%>HOp$gNGgI-6d5(6j"
+    key: "GA1RO7oR^aafBPeXVgcu4x90!3Mx(q>6nK(T+hAh"
+    signing-key: "I%U&$TRxJ:o-OYFH9R%>5xcloP/Lo-izQwzIiUpc"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "P5/!H%h$4aPzOP=:ZkcD8*JJ<3QvtWYNlop4*pc9"
-    signing-key: "JFf$kb*%9pZ0Eymb}Et]Cdx#3q)!pK8DPnJ1U[r+"
+    key: "p.eg&Tk4?Saw&ZrO{YPik%7vakB}ZZq0{*{mX3}A"
+    signing-key: "=P{?%P<ruPba?2vgq<thiB/oPK%X:(1M#9^ebi}-"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "^-!Y*x0rO::nS..2)<:v)UD9Clvr%FFfMzk9VR^#"
-    signing-key: "!%:Cav3.I(RZo#&@H(7c7=P6.uMKV]NzqEnNI!P0"
+    key: "z<ci00C3fqo%m5o/49DP6tq[hiM.{QRcV1fC6Jax"
+    signing-key: "i=eI4iQ6taY*G6nDW^*%nrZkwKzBE}<fs6(-aH0/"

@@ -9,7 +9,7 @@ shard: "own"
 rounds: unlimited
 connect-timeout: 14 d
 max-nodes: 3
-admission-key: "xF0jsxa!i<&h9A#3L!$ze[l>R*#T:oQ7q9=21Y#< a2b5ceaa5040190f09ee7ea7"
+admission-key: "U11I]p3=r:E-MfsJc<kp53P8DJOxHvr2Dj{6d)[A 9d85424bb112a44cf4e7ea95"
 
 # The columns that each site's data set must contain.
 columns: |2
@@ -23,9 +23,9 @@ columns: |2
 nodes:
   - name: "a"
     endpoint: "tcp://127.253.0.1:5600"
-    key: "VLKStTiP5etOr9NXI7&i!e{tT7Rev{:v0YV)olP6"
-    signing-key: "xF0jsxa!i<&h9A#3L!$ze[l>R*#T:oQ7q9=21Y#<"
+    key: "5BSpWfauzOJZjR.h[}GY+d8{%6v:hs7E4qLjK]B0"
+    signing-key: "U11I]p3=r:E-MfsJc<kp53P8DJOxHvr2Dj{6d)[A"
   - name: "b"
     endpoint: "tcp://127.253.0.1:5601"
-    key: "kq)5Rh#s)jF4%Cg!&6E0=*qY[!Rj^cY.^V3?rDOn"
-    signing-key: "?8%#0V5c+#FPD^FkZd[RfJ2M%db4aLLgU3+Xd&9s"
+    key: "Wu0Z4z6vJ}n[UN4({p(Yjr9d0KwE0#]<+>TlsmiG"
+    signing-key: "?biPhQg2C]*s<0z]mG<@agDuXNp[U!BEJUAu{a28"

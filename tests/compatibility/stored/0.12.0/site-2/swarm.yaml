@@ -9,7 +9,7 @@ shard: "own"
 rounds: unlimited
 connect-timeout: 14 d
 max-nodes: 3
-admission-key: "xF0jsxa!i<&h9A#3L!$ze[l>R*#T:oQ7q9=21Y#< a2b5ceaa5040190f09ee7ea7"
+admission-key: "U11I]p3=r:E-MfsJc<kp53P8DJOxHvr2Dj{6d)[A 9d85424bb112a44cf4e7ea95"
 
 # The columns that each site's data set must contain.
 columns: |2
@@ -23,13 +23,13 @@ columns: |2
 nodes:
   - name: "a"
     endpoint: "tcp://127.253.0.1:5600"
-    key: "VLKStTiP5etOr9NXI7&i!e{tT7Rev{:v0YV)olP6"
-    signing-key: "xF0jsxa!i<&h9A#3L!$ze[l>R*#T:oQ7q9=21Y#<"
+    key: "5BSpWfauzOJZjR.h[}GY+d8{%6v:hs7E4qLjK]B0"
+    signing-key: "U11I]p3=r:E-MfsJc<kp53P8DJOxHvr2Dj{6d)[A"
   - name: "b"
     endpoint: "tcp://127.253.0.1:5601"
-    key: "kq)5Rh#s)jF4%Cg!&6E0=*qY[!Rj^cY.^V3?rDOn"
-    signing-key: "?8%#0V5c+#FPD^FkZd[RfJ2M%db4aLLgU3+Xd&9s"
+    key: "Wu0Z4z6vJ}n[UN4({p(Yjr9d0KwE0#]<+>TlsmiG"
+    signing-key: "?biPhQg2C]*s<0z]mG<@agDuXNp[U!BEJUAu{a28"
 
 # The signed peer records that filled or emptied seats. See p2popt-membership(7).
 cards: |
-  9ebad29dde4f976b4fdd00d67d97e958a445d1325ce49037248e86a60be87c37191b648b9427e1394bfcf78f3cd8631f57b7a729f22d851530e9bf62bf61ce04 2 1 .j4p!JW<}vZ/J>M-(wvLrI3U[UH91EwR3.1RI)e@ b$VB?LIHFm}JwdmL:R6[4]QfTDvKGs3X?lwG?qLG tcp://127.253.0.1:5602 c
+  9be6b1db945429e9bb4711b07cbb71faef674ab5106df89ecd9299cb6140a0eb34066dea52fb0c1d636214cf5ecf9391062e490ffae42c222466e6b66a68c20b 2 1 64Ccr9ie?DOiXKjK!N+i(Y?6p&:}As>.AgA@f<-C bki9PsfVbYY{>^=178J4WwcPkUq<(Ws^m0^jTHYr tcp://127.253.0.1:5602 c

@@ -1,0 +1,23 @@
+/*
+ * Tests the rows that a site has added to its file on their own. In the statistics of the whole file, the earlier rows
+ * would hide a change of units or codes.
+ */
+#ifndef P2PI_NEW_ROWS_H
+#define P2PI_NEW_ROWS_H
+
+#include "tables/data/differences.h"
+#include "tables/data/scan.h"
+
+/**
+ * Find out whether the new rows contradict (contradictions.h) the site's earlier rows or the swarm. This reads the
+ * file again, and sends nothing. A file that is no table, or whose columns do not fit `pooled`, has no contradiction.
+ *
+ * @param out     its column counts in the profile of the scan. The kind is P2PI_DIFFERS_NOT if there is none.
+ * @param earlier the number of rows at the start of the file that are not new. 0: the file has been replaced.
+ * @param pooled  the swarm's profile, without the new rows. Without a fit, as in a robust swarm, it is no evidence.
+ * @return P2P_OK; errors of p2pi_scan_read; P2P_ENOMEM.
+ */
+p2p_status p2pi_new_rows_find_contradiction(p2pi_difference *out, p2pi_scan *scan, size_t earlier, uint32_t rank,
+                                            const p2pi_profile *pooled);
+
+#endif
