@@ -16,14 +16,14 @@ def simulate(**settings):
     return p2popt.simulate(NODES, latency=0.02, compute=0.02, tolerance="auto", **settings)
 
 
-def life(simulation, swarm, seconds=np.inf, shift=0, start=0.0):
-    """Run a node, and return its verdict and its model. Return None if it is suspended after these seconds."""
+def life(simulation, swarm, seconds=np.inf, shift=0, start=0.0, order=slice(None), rounds=np.inf, **options):
+    """Run a node, and return its verdict and its model. Return None if it is suspended after these seconds or rounds."""
     x, g, until = np.full(DIM, start), np.zeros(DIM), simulation.seconds + seconds
-    rows, labels = ROWS[swarm.rank], LABELS[swarm.rank] + shift
-    with p2popt.Node(swarm, x, g) as node:
+    rows, labels = ROWS[swarm.rank][order], (LABELS[swarm.rank] + shift)[order]
+    with p2popt.Node(swarm, x, g, **options) as node:
         while node.next():
             g[:] = rows.T @ (rows @ x - labels) / len(rows)
-            if simulation.seconds > until:
+            if simulation.seconds > until or node.round > rounds:
                 return node.suspend()
     return node.verdict, x
 
@@ -120,5 +120,76 @@ def test_minimize_rejoins_unless_its_data_have_changed(has_other_data):
             with pytest.raises(p2popt.Refused, match="same data"):
                 fit(swarm, np.arange(20), shift=1)
         return fit(swarm, np.arange(20)[::-1])
+
+    assert_solved(simulation.run(work))
+
+
+@pytest.mark.parametrize("has_other_data", [False, True])
+def test_a_node_that_starts_at_its_own_optimum_may_return(has_other_data):
+    """Its gradient there is a rounding error, which changes completely with the order of the rows."""
+    simulation = simulate()
+    start = np.linalg.lstsq(ROWS[3], LABELS[3], rcond=None)[0]
+
+    def work(swarm, rank):
+        if rank == 3:
+            assert life(simulation, swarm, 0.3, start=start) is None
+        if rank == 3 and has_other_data:
+            with pytest.raises(p2popt.Refused, match="same data"):
+                life(simulation, swarm, shift=0.01 * LABELS[3], start=start)
+        return life(simulation, swarm, start=start, order=slice(None, None, -1))
+
+    assert_solved(simulation.run(work))
+
+
+@pytest.mark.parametrize("topology, others", [("path", [1]), ("path", [1, 2]), ("ring", [1, 5]), ("complete", [1])])
+def test_other_data_are_noticed_after_the_neighbours_have_restarted(topology, others):
+    """Node 0 and some others fail together. They return first, and then node 0 does with other labels."""
+    simulation = simulate(topology=topology, method="acold", round_timeout=1)
+
+    def work(swarm, rank):
+        if rank == 0 or rank in others:
+            assert life(simulation, swarm, 2) is None
+            simulation.sleep(3 if rank == 0 else 1 / rank)
+        if rank == 0:
+            with pytest.raises(p2popt.Refused, match="same data"):
+                life(simulation, swarm, shift=1)
+        return life(simulation, swarm)
+
+    assert_solved(simulation.run(work))
+
+
+@pytest.mark.parametrize("other", [None, 0, 5])
+def test_a_robust_run_notices_other_data(other):
+    """Another node may restart meanwhile, and then has no mark for node 3 in its welcome."""
+    simulation = p2popt.simulate(NODES, latency=0.1, tolerance="auto", max_byzantine=1, round_timeout=1, rounds=300)
+
+    def work(swarm, rank):
+        if rank in (3, other):
+            assert life(simulation, swarm, rounds=10) is None
+        if rank == 3:
+            simulation.sleep(1.5)
+            with pytest.raises(p2popt.Refused, match="same data"):
+                life(simulation, swarm, shift=1)
+        return life(simulation, swarm)
+
+    results = simulation.run(work)
+    assert len({verdict.outcome for verdict, _ in results}) == 1
+
+
+def test_a_checkpoint_does_not_admit_other_data():
+    simulation = simulate(method="acold", topology="ring")
+
+    def work(swarm, rank):
+        if rank != 3:
+            return life(simulation, swarm)
+        x, g = np.zeros(DIM), np.zeros(DIM)
+        with p2popt.Node(swarm, x, g) as node:
+            while node.next() and simulation.seconds < 1:
+                g[:] = ROWS[3].T @ (ROWS[3] @ x - LABELS[3]) / 20
+            state = node.state()
+            node.suspend()
+        with pytest.raises(p2popt.Refused, match="same data"):
+            life(simulation, swarm, shift=1, state=state)
+        return life(simulation, swarm, state=state)
 
     assert_solved(simulation.run(work))

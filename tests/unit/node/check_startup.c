@@ -7,6 +7,7 @@
 #include "swarms.h"
 
 #include "core/node/protocol/components.h"
+#include "post_office.h"
 
 #include <math.h>
 #include <p2popt.h>
@@ -309,6 +310,68 @@ START_TEST(a_node_that_misses_the_second_agreement_fails_alone)
 }
 END_TEST
 
+/* ---- a restart with other data */
+
+enum { SAMPLES = 40 };
+static post_office office;
+static double scale = 1; /* of the samples of node 2 */
+
+/* Sample j contributes |x - j|^2 / 2. */
+static p2p_status
+minibatch_gradient(void *rank, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
+{
+    double mean = idx != NULL ? 0 : (SAMPLES - 1) / 2.0;
+
+    for (size_t j = 0; idx != NULL && j < count; j++)
+        mean += (double)idx[j] / (double)count;
+    for (size_t k = 0; k < x.dim; k++)
+        p2p_vec_set(g, k, p2p_vec_get(x, k) - mean * ((size_t)rank == 2 ? scale : 1));
+    return P2P_OK;
+}
+
+static void
+run_office_until(uint32_t rank, uint32_t round)
+{
+    while (office.machine[rank]->node.round < round && !p2pi_machine_look(office.machine[rank]).has_ended) {
+        ck_assert_double_lt(office.now, 60);
+        if (office.count > 0) {
+            message next = office_take(&office, 0);
+
+            office_deliver(&office, &next);
+        } else
+            office_wait(&office, office_due(&office));
+    }
+}
+
+/* _i is 1 if the samples change by 1 %, which is far less than the minibatches differ. */
+START_TEST(a_node_with_minibatches_cannot_return_with_other_data)
+{
+    const p2p_layer layer = { .name = "x", .rows = SWARM_DIM, .cols = 1 };
+    const p2p_problem_definition table = {
+        .size = sizeof table, .layers = &layer, .layer_count = 1, .samples = SAMPLES, .gradient = minibatch_gradient
+    };
+
+    swarm = swarm_of(OFFICE_NODES, KEYS("batch=4", "rounds=100000"));
+    ck_ok(office_open(&office, swarm));
+    for (size_t rank = 0; rank < OFFICE_NODES; rank++) {
+        ck_ok(p2p_problem_new_custom(&office.problems[rank], &table, (void *)rank, P2P_F64));
+        ck_ok(office_start(&office, (uint32_t)rank));
+    }
+    run_office_until(2, 10);
+    office_kill(&office, 2);
+    scale = _i ? 1.01 : 1;
+    ck_ok(office_start(&office, 2));
+    run_office_until(2, 20);
+    ck_assert_int_eq(office.machine[2]->end.status, _i ? P2P_EREFUSED : P2P_OK);
+    scale = 1;
+    for (uint32_t rank = 0; rank < OFFICE_NODES; rank++) {
+        office_kill(&office, rank);
+        p2p_problem_destroy(&office.problems[rank]);
+    }
+    office_close(&office);
+}
+END_TEST
+
 Suite *
 startup_suite(void)
 {
@@ -326,6 +389,7 @@ startup_suite(void)
     tcase_add_test(tc, a_node_that_cannot_begin_ends_the_others_with_its_reason);
     tcase_add_test(tc, a_node_that_fails_while_the_swarm_waits_is_awaited);
     tcase_add_test(tc, a_restart_with_another_initial_point_gives_one_model);
+    tcase_add_loop_test(tc, a_node_with_minibatches_cannot_return_with_other_data, 0, 2);
     tcase_add_test(tc, a_node_that_misses_the_second_agreement_fails_alone);
     suite_add_tcase(suite, tc);
     return suite;

@@ -186,7 +186,8 @@ office_start(post_office *self, uint32_t rank)
                                .rank = rank,
                                .on_log = self->on_log,
                                .user = self->user,
-                               .data = &self->tables[rank],
+                               .problem = self->problems[rank],
+                               .data = self->problems[rank] == NULL ? &self->tables[rank] : NULL,
                                .identity = self->identities != NULL ? &self->identities[rank] : NULL };
     p2p_status st = p2pi_machine_new(&self->machine[rank], &config,
                                      (p2pi_machine_setup){ .session = ++self->session[rank],

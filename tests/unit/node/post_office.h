@@ -30,6 +30,7 @@ typedef struct post_office {
     const char *limits;                       /* privacy limits of the nodes that start next, such as "rows=1" */
     bool has_sites;                           /* the nodes count as separate sites, as if they had sockets */
     p2p_data_config tables[OFFICE_NODES_MAX]; /* with the limits at the start of each node */
+    p2p_problem *problems[OFFICE_NODES_MAX];  /* borrowed; NULL: the swarm's built-in problem */
     p2pi_pool *pool;
     p2pi_machine *machine[OFFICE_NODES_MAX]; /* NULL: it does not run */
     uint32_t session[OFFICE_NODES_MAX];      /* how often each node has been started */

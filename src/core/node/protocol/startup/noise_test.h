@@ -3,7 +3,7 @@
  * for exact gradients would not suit it. Between the handshakes and the agreement, each node therefore evaluates the
  * gradient twice at x_0, and begins a noise trial with them (core/problem/noise.h). If they are stochastic at any
  * node, the whole swarm uses the rules of p2popt-sgd(7). A node that resumes skips the test, and one that joins only
- * measures its own noise.
+ * measures its own noise. The same gradients give the node's mark (gradient_mark.h).
  * PROTOCOL.md: "Start-up".
  */
 #ifndef P2PI_NOISE_TEST_H
@@ -20,6 +20,11 @@ bool p2pi_noise_test_advance(p2pi_machine *self);
 bool p2pi_noise_test_preview(p2pi_machine *self);
 /** Let a node that joins repeat a preview that has found noise, because a running swarm has already decided. */
 void p2pi_noise_test_reconsider(p2pi_machine *self);
+/**
+ * Repeat the test once, with a probe, if the neighbours have returned a mark that this node's does not match
+ * (gradient_mark.h). Returns true if the node may continue. An error ends the node.
+ */
+bool p2pi_noise_test_review_mark(p2pi_machine *self);
 /** Returns true while the test is waiting for gradients from an application-driven loop. */
 bool p2pi_noise_test_runs(const p2pi_machine *self);
 /** Returns true while it is waiting for one at the probe, which need not be finite. */
