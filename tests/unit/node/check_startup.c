@@ -343,32 +343,59 @@ run_office_until(uint32_t rank, uint32_t round)
     }
 }
 
-/* _i is 1 if the samples change by 1 %, which is far less than the minibatches differ. */
-START_TEST(a_node_with_minibatches_cannot_return_with_other_data)
+static void
+open_office(size_t nodes, const char *const *keys)
 {
     const p2p_layer layer = { .name = "x", .rows = SWARM_DIM, .cols = 1 };
     const p2p_problem_definition table = {
         .size = sizeof table, .layers = &layer, .layer_count = 1, .samples = SAMPLES, .gradient = minibatch_gradient
     };
 
-    swarm = swarm_of(OFFICE_NODES, KEYS("batch=4", "rounds=100000"));
+    scale = 1;
+    swarm = swarm_of(nodes, keys);
     ck_ok(office_open(&office, swarm));
-    for (size_t rank = 0; rank < OFFICE_NODES; rank++) {
+    for (size_t rank = 0; rank < nodes; rank++) {
         ck_ok(p2p_problem_new_custom(&office.problems[rank], &table, (void *)rank, P2P_F64));
         ck_ok(office_start(&office, (uint32_t)rank));
     }
     run_office_until(2, 10);
-    office_kill(&office, 2);
-    scale = _i ? 1.01 : 1;
+}
+
+/* Start node 2 again with scaled samples, and close the office. Returns the status of that node. */
+static p2p_status
+return_with(double factor)
+{
+    scale = factor;
     ck_ok(office_start(&office, 2));
-    run_office_until(2, 20);
-    ck_assert_int_eq(office.machine[2]->end.status, _i ? P2P_EREFUSED : P2P_OK);
-    scale = 1;
-    for (uint32_t rank = 0; rank < OFFICE_NODES; rank++) {
+    run_office_until(2, 1);
+    const p2p_status st = office.machine[2]->end.status;
+
+    for (uint32_t rank = 0; rank < p2p_swarm_size(swarm); rank++) {
         office_kill(&office, rank);
         p2p_problem_destroy(&office.problems[rank]);
     }
     office_close(&office);
+    return st;
+}
+
+/* _i is 1 if the samples change by 1 %, which is far less than the minibatches differ. */
+START_TEST(a_node_with_minibatches_cannot_return_with_other_data)
+{
+    open_office(OFFICE_NODES, KEYS("batch=4", "rounds=100000"));
+    office_kill(&office, 2);
+    ck_assert_int_eq(return_with(_i ? 1.01 : 1), _i ? P2P_EREFUSED : P2P_OK);
+}
+END_TEST
+
+/* Node 0 restarts while node 2 is away, and then sends it the first of the f + 1 welcomes. */
+START_TEST(one_welcome_without_a_mark_admits_no_other_data)
+{
+    open_office(OFFICE_NODES_MAX, KEYS("max-byzantine=1", "second-order=no", "batch=4", "rounds=100000"));
+    office_kill(&office, 2);
+    office_kill(&office, 0);
+    ck_ok(office_start(&office, 0));
+    run_office_until(0, 20);
+    ck_assert_int_eq(return_with(1.01), P2P_EREFUSED);
 }
 END_TEST
 
@@ -390,6 +417,7 @@ startup_suite(void)
     tcase_add_test(tc, a_node_that_fails_while_the_swarm_waits_is_awaited);
     tcase_add_test(tc, a_restart_with_another_initial_point_gives_one_model);
     tcase_add_loop_test(tc, a_node_with_minibatches_cannot_return_with_other_data, 0, 2);
+    tcase_add_test(tc, one_welcome_without_a_mark_admits_no_other_data);
     tcase_add_test(tc, a_node_that_misses_the_second_agreement_fails_alone);
     suite_add_tcase(suite, tc);
     return suite;
