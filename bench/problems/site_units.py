@@ -29,6 +29,7 @@ MISTAKES = (
     "centred, factor 2",
     "two columns",
     "kelvin",
+    "placeholder 0",
     "swapped codes",
     "label",
     "label times 1000",
@@ -44,6 +45,7 @@ HONEST = (
     "equal",
     "larger",
     "shifted",
+    "unexposed",
     "site effects",
     "larger, site effects",
     "larger, saturating",
@@ -98,6 +100,8 @@ def generate(g: np.random.Generator, family: str, kind: str) -> tuple[np.ndarray
         z[first, 0] = (z[first, 0] + means[0]) * g.choice([0.5, 2, 3, 18], count)[sites[first]] - means[0]
     if kind == "shifted":
         z[first, 0] += g.uniform(4, 50)
+    if kind == "unexposed":
+        z[first, 0] = -means[0]
     terms = z * effects
     if "saturating" in kind:
         terms[:, 0] = effects[0] * means[0] * np.log(np.maximum(z[:, 0] / means[0] + 1, 0.05))
@@ -126,6 +130,7 @@ def generate(g: np.random.Generator, family: str, kind: str) -> tuple[np.ndarray
         x[:, 1] *= factor if kind == "two columns" else 1
     x[first, 0] += 273.15 * ("kelvin" in kind)
     x[first, 0] *= -1 if "swapped codes" in kind else 1
+    x[first, 0] *= kind != "placeholder 0"
     if "label" in kind:
         y = np.where(first, 1 - y if family == "logistic" else y * factor, y)
     table = np.c_[y, x]

@@ -52,6 +52,29 @@ fails() {
 check "other units fail all nodes, which name the site and the column" fails
 check "also those that are not its neighbours" fails --topology ring --method acold
 
+# edit_tables AWK: rewrite the rows of all sites with this program.
+edit_tables() {
+    for i in 0 1 2 3 4; do
+        awk -F, -v OFS=, -v site=$i "NR > 1 { $1 } 1" $i/t.csv >edited && mv edited $i/t.csv || return 1
+    done
+}
+text_label() {
+    tables 1 18 && edit_tables '$4 = $4 > 17.5 ? "yes" : "no"' && configure && swarm t.csv && is "$ends" 11111 statuses &&
+        all_said "$finding"
+}
+check "also if the label is text" text_label
+
+# words SWAP: the column "rare" becomes two words with an effect. The sites start with different ones.
+words() {
+    tables 1 1 && edit_tables '$4 += 3 * (k = (NR + site) % 2); $3 = k != (site == 1 && '"$1"') ? "male" : "female"' &&
+        configure && swarm t.csv
+}
+swapped_words() {
+    words 0 && is "$ends" 00000 statuses && words 1 && is "$ends" 11111 statuses &&
+        all_said 'column "rare": node 1 fits the other sites only with its codes swapped'
+}
+check "two swapped words fail the run" swapped_words
+
 confirmed() {
     tables 1 18 && configure && swarm csv:differs=glucose:t.csv && is "$ends" 00000 statuses && ! grep magnitude ./?.err
 }

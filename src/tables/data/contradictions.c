@@ -145,6 +145,10 @@ find_slopes(const site_pair *s, column_pair *c)
     const estimate strength = mean_of(strengths, 1);
     const double scale = s->of[0].others.spread / c->others.spread;
 
+    if (c->all->level_count > 2) { /* the sites' slopes compare different levels */
+        c->slope_here = c->slope_elsewhere = c->common_slope = (estimate){ 0, INFINITY };
+        return;
+    }
     c->slope_here = mean_of(c->own->fit.slopes, s->noise_here);
     c->common_slope = c->slope_elsewhere = mean_of(slopes, s->noise_elsewhere);
     c->scatter = beyond_chance(s, scatter_of(slopes) / s->noise_elsewhere);
@@ -154,27 +158,28 @@ find_slopes(const site_pair *s, column_pair *c)
             (estimate){ copysign(scale * strength.value, slopes.values), square(scale) * strength.variance };
 }
 
-static const p2pi_tally *
-event_of(const p2pi_column_profile *c)
+static double
+count_levels(const p2pi_column_profile *c)
 {
-    return &c->tallies[p2pi_site_fit_is_event(c->levels[1], c->levels[0])];
+    return (double)(c->tallies[0].rows + (c->level_count > 1 ? c->tallies[1].rows : 0));
 }
 
-/* The moments of a label with two levels, as 0 and 1. */
+/* The moments of a column with two levels, as 0 and 1. Only for the label is the spread within the sites known. */
 static void
 find_event_shares(const site_pair *s, column_pair *c)
 {
-    const double n = (double)(c->own->tallies[0].rows + c->own->tallies[1].rows);
-    const double m = (double)(c->all->tallies[0].rows + c->all->tallies[1].rows) - n;
-    const double events = (double)event_of(c->own)->rows, share = ((double)event_of(c->all)->rows - events) / m;
+    const size_t event = p2pi_site_fit_is_event(c->all->levels[1], c->all->levels[0]);
+    const size_t own = p2pi_profile_find_level(c->own, c->all, event);
+    const double n = count_levels(c->own), m = count_levels(c->all) - n;
+    const double events = own != P2PI_NO_WORD ? (double)c->own->tallies[own].rows : 0;
+    const double share = ((double)c->all->tallies[event].rows - events) / m, total = sqrt(share * (1 - share));
+    const double here = sqrt(events * (n - events)) / n;
+    const double within = c == s->of ? sqrt((s->all->label_squares - s->own->label_squares) / m) : total;
 
-    c->here = (p2pi_moments){ .count = n, .mean = events / n, .within = sqrt(s->own->label_squares / n) };
-    c->others = (p2pi_moments){ .count = m,
-                                .mean = share,
-                                .within = sqrt((s->all->label_squares - s->own->label_squares) / m),
-                                .total = sqrt(share * (1 - share)) };
-    c->here.spread = c->here.within;
-    c->others.spread = c->others.within;
+    if (!(m > 0))
+        return;
+    c->here = (p2pi_moments){ .count = n, .mean = events / n, .within = here, .spread = here };
+    c->others = (p2pi_moments){ .count = m, .mean = share, .within = within, .total = total, .spread = within };
 }
 
 /* Returns false if the others have no fit. A site that is too small for one is judged by its mean label alone. */
@@ -201,7 +206,7 @@ pair_up(site_pair *s, const p2pi_profile *site, const p2pi_profile *sum)
         *c = (column_pair){ .own = &site->columns[k > 0 ? p2pi_profile_find(site, sum->columns[k].name, k) : 0],
                             .all = &sum->columns[k] };
         p2pi_profile_split_moments(c->own, c->all, &c->here, &c->others);
-        if (k == 0 && classes == 2)
+        if (c->all->level_count == 2 && c->own->level_count > 0)
             find_event_shares(s, c);
         c->is_disputed = c->others.total > TOTAL_SPREAD_MAX * c->others.spread ||
                          c->others.within > WITHIN_SPREAD_MAX * c->others.spread;
@@ -292,6 +297,14 @@ is_rescaled(const column_pair *c)
                fmax(fmin(FACTOR_SLACK, sqrt(fold(factor))), spread_slack(c));
 }
 
+/* A site that does not measure a column may fill it with 0 or -999. Another year has the same magnitude, and is none. */
+static bool
+is_placeholder(const column_pair *c)
+{
+    return fabs(c->here.mean - c->others.mean) >= SHIFT_MIN * c->others.total &&
+           fold(fabs(c->here.mean / c->others.mean)) >= FACTOR_MIN;
+}
+
 /*
  * Counts have no unit, although a site with ten times the rate looks as if they had, and another origin of the label
  * is a site effect. The mean of a label near 0 cannot confirm a small factor: the table "fair" of the benchmark would
@@ -302,8 +315,10 @@ apparent_unit(const site_pair *s, size_t k, bool has_other_codes)
 {
     const column_pair *c = &s->of[k];
 
-    if (is_confirmed(c) || !(c->here.spread > 0 && c->others.spread > 0) || lies_elsewhere(c))
+    if (is_confirmed(c) || c->own->count == 0 || !(c->others.spread > 0) || lies_elsewhere(c))
         return 0;
+    if (c->here.spread == 0)
+        return k > 0 && is_placeholder(c);
     const double ratio = c->here.spread / c->others.spread;
     const double shift = fabs(c->here.mean - c->others.mean), spread = fmax(c->here.spread, c->others.spread);
     /* Other sites with the same origin as this one reduce the shift, and add the rest to the others' variance. */
@@ -339,7 +354,7 @@ slope_variation(const site_pair *s)
         const double converted = here * c->here.spread / c->others.spread * label->others.spread / label->here.spread;
         const double variance = c->slope_here.variance + c->slope_elsewhere.variance;
 
-        if (!(slopes.weight > 0))
+        if (!isfinite(c->slope_elsewhere.variance))
             continue;
         excess += fmin(scatter_of(slopes) / s->noise_elsewhere, scatter_of(strengths)) - s->freedom;
         signal += strengths.squares * s->freedom / (s->freedom + 1);

@@ -82,7 +82,7 @@ write_fit(p2pi_writer *w, const p2pi_profile *profile)
     write_clamped(w, profile->fit.label_squares);
     for (const p2pi_column_profile *c = profile->columns; c < profile->columns + profile->count; c++) {
         p2pi_write_uint(w, c->fit.is_confirmed, 1);
-        if (c->count == 0)
+        if (c->count == 0 && c->level_count != 2)
             continue;
         write_clamped(w, c->fit.magnitudes);
         write_weighted(w, &c->fit.sizes);
@@ -249,7 +249,7 @@ read_fit(p2pi_reader *r, p2pi_profile *out)
     out->fit.label_squares = read_sum(r);
     for (p2pi_column_profile *c = out->columns; c < out->columns + out->count && !r->failed; c++) {
         c->fit.is_confirmed = read_count(r, 1, 1) != 0;
-        if (c->count == 0)
+        if (c->count == 0 && c->level_count != 2)
             continue;
         c->fit.magnitudes = read_sum(r);
         read_weighted(r, &c->fit.sizes);

@@ -13,7 +13,8 @@
  *         number of means (4), and for each mean: feature (4), mean (8), variance (8)
  *     if the profile has a fit, which those stored by 0.11.0 lack:
  *         has_measured_label (1), has_own_level (1), sites (8), freedom (8), residuals (8), label_squares (8)
- *         for each column: is_confirmed (1), and if it has numbers: magnitudes (8), sizes (24), slopes (24), strengths (24)
+ *         for each column: is_confirmed (1), and if it has numbers or two levels:
+ *             magnitudes (8), sizes (24), slopes (24), strengths (24)
  *
  * The other members do not leave their site, and are read as 0.
  */

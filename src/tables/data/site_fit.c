@@ -1,10 +1,11 @@
 /*
  * A site's least-squares fit (site_fit.h). The centred cross products are updated row by row (Welford, Technometrics
  * 4, 1962), and solved with the sweep operator (Goodnight, The American Statistician 33, 1979). Index 0 is the label.
- * Text columns take no part, because the sites have not yet agreed on their levels.
+ * Text counts as 0 and 1 if it has two levels. Other text takes no part, because the sites have not yet agreed on its levels.
  */
 #include "tables/data/site_fit.h"
 
+#include <float.h>
 #include <math.h>
 #include <string.h>
 
@@ -101,7 +102,7 @@ p2pi_site_fit_add(p2pi_site_fit *self, const p2pi_record *row)
     note_label(self, row->label);
     deviations[0] = add_number(&self->columns[0], row->label, share);
     for (size_t i = 1; i < self->count; i++)
-        deviations[i] = levels_of(self, i)->count > 0 ? 0 : add_number(&self->columns[i], row->values[i - 1], share);
+        deviations[i] = levels_of(self, i)->count > 2 ? 0 : add_number(&self->columns[i], row->values[i - 1], share);
     for (size_t i = 0; i < self->count; i++) {
         const double factor = (1 - share) * deviations[i];
         double *restrict products = self->products + i * self->count;
@@ -123,11 +124,11 @@ p2pi_site_fit_is_event(const char *label, const char *other)
     return strcmp(key, other_key) > 0;
 }
 
-/* Text labels were added as the numbers of their levels, which differ between sites. 0: they have no order. */
+/* Text was added as the numbers of its levels, which differ between sites. 0: they have no order. */
 static double
-label_sign(const p2pi_site_fit *self)
+sign_of(const p2pi_site_fit *self, size_t i)
 {
-    const p2pi_levels *levels = levels_of(self, 0);
+    const p2pi_levels *levels = levels_of(self, i);
 
     if (levels->count != 2)
         return levels->count == 0;
@@ -164,7 +165,7 @@ standardise(p2pi_site_fit *self)
     for (size_t i = 0; i < n; i++) {
         const double squares = self->products[i * n + i];
 
-        self->columns[i].scale = isnormal(squares) ? sqrt(squares) : 0;
+        self->columns[i].scale = isnormal(squares) && (i == 0 || sign_of(self, i) != 0) ? sqrt(squares) : 0;
         varying += i > 0 && self->columns[i].scale > 0;
         for (size_t j = 0; j < i; j++) {
             const double both = self->columns[i].scale * self->columns[j].scale;
@@ -213,7 +214,7 @@ p2pi_site_fit_finish(p2pi_site_fit *self, p2pi_profile *profile)
     if (self == NULL)
         return;
     const p2pi_roles *roles = &self->table->roles;
-    const double sign = label_sign(self), freedom = self->rows - 1 - (double)standardise(self);
+    const double sign = sign_of(self, 0), freedom = self->rows - 1 - (double)standardise(self);
     const double label_squares = self->columns[0].scale * self->columns[0].scale;
     const bool has_slopes = sign != 0 && label_squares > 0 && freedom >= fmax(FREEDOM_MIN, self->rows / 2);
 
@@ -228,8 +229,8 @@ p2pi_site_fit_finish(p2pi_site_fit *self, p2pi_profile *profile)
 
         c->fit = (p2pi_column_fit){ .is_confirmed = roles->differs[roles->used[i]],
                                     .magnitudes = (double)c->count * magnitude };
-        if (c->count > 0 && magnitude > 0)
-            c->fit.sizes = p2pi_weighted_sums_of(log(magnitude), 1);
+        if (c->count > 0)
+            c->fit.sizes = p2pi_weighted_sums_of(log(fmax(magnitude, DBL_MIN)), 1);
     }
     if (!has_slopes)
         return;
@@ -238,7 +239,7 @@ p2pi_site_fit_finish(p2pi_site_fit *self, p2pi_profile *profile)
     const double residual = fmax(self->products[0], RESIDUAL_MIN);
 
     for (size_t i = 1; i < self->count; i++)
-        store_slope(self, i, sign, residual / freedom, &profile->columns[i].fit);
+        store_slope(self, i, sign * sign_of(self, i), residual / freedom, &profile->columns[i].fit);
     profile->fit.sites = 1;
     profile->fit.freedom = freedom;
     profile->fit.residuals = residual * label_squares;

@@ -1,5 +1,5 @@
 /*
- * Regresses a site's label on its numeric columns by least squares, during a pass over its rows. The slopes become
+ * Regresses a site's label on its numeric and two-level columns by least squares, during a pass over its rows. The slopes become
  * part of its profile, so that contradictions.h can compare the sites before the first round.
  */
 #ifndef P2PI_SITE_FIT_H
@@ -22,7 +22,7 @@ void p2pi_site_fit_add(p2pi_site_fit *self, const p2pi_record *row);
 /** Call once, after the last row, to store the fit in the profile of the same rows. self may be NULL. */
 void p2pi_site_fit_finish(p2pi_site_fit *self, p2pi_profile *profile);
 
-/** Returns true if the first of two text labels counts as 1 in the fit, whatever the case in which a site writes them. */
+/** Returns true if the first of two levels counts as 1 in the fit, whatever the case in which a site writes them. */
 bool p2pi_site_fit_is_event(const char *label, const char *other);
 
 #endif

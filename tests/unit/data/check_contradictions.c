@@ -22,11 +22,13 @@ typedef enum {
     MICROGRAMS,
     TWO_UNITS,
     KELVIN,
+    PLACEHOLDER,
     CODES_FROM_1,
     SWAPPED_FEATURE,
     WRONG_LABEL,
     LARGER,
     SHIFTED,
+    UNEXPOSED,
     LOGARITHMIC,
     SITE_EFFECT,
     OUTLIER,
@@ -36,8 +38,8 @@ typedef enum {
 
 /* The columns that must be named. */
 static const char *const blamed[PECULIARITIES] = {
-    [POUNDS] = "a",       [MICROGRAMS] = "a",      [TWO_UNITS] = "ab",  [KELVIN] = "a",
-    [CODES_FROM_1] = "c", [SWAPPED_FEATURE] = "c", [WRONG_LABEL] = "y",
+    [POUNDS] = "a",      [MICROGRAMS] = "a",   [TWO_UNITS] = "ab",      [KELVIN] = "a",
+    [PLACEHOLDER] = "a", [CODES_FROM_1] = "c", [SWAPPED_FEATURE] = "c", [WRONG_LABEL] = "y",
 };
 
 typedef struct {
@@ -84,6 +86,7 @@ draw_row(p2p_random *random, int family, peculiarity swarm, bool is_odd, size_t 
     r.c = uniform(random) < (swarm == RARE_OPPOSITE ? 0.15 : 0.5);
     r.a *= site == LARGER || site == LOGARITHMIC ? 2 : 1;
     r.a += site == SHIFTED ? 6 : 0;
+    r.a *= site != UNEXPOSED;
     const double of_a = swarm == LOGARITHMIC ? 5 * log(r.a / 5) : r.a - 5;
 
     r.y = draw_label(random, family,
@@ -98,6 +101,7 @@ record(row r, int family, peculiarity mistake)
     r.a *= mistake == POUNDS || mistake == TWO_UNITS ? 2.2 : 1;
     r.a *= mistake == MICROGRAMS ? 1e6 : 1;
     r.a += mistake == KELVIN ? 273.15 : 0;
+    r.a *= mistake != PLACEHOLDER;
     r.b /= mistake == TWO_UNITS ? 2.54 : 1;
     r.c = mistake == SWAPPED_FEATURE ? 1 - r.c : r.c + (mistake == CODES_FROM_1);
     if (mistake == WRONG_LABEL)

@@ -11,11 +11,11 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "W&9JBkqGHyO7kpPeeZkirD{*cHIk:A=tj?QOU5Q*"
-    signing-key: "MEsQUJjPYs42d9Yp&E?huJ7BbkmA=eDw^]/Ypr:#"
+    key: "+qik[HiEO4v/a7-XemQIiknRfy@E$8){Kj0T!RB6"
+    signing-key: "+1Be/3+%E@3k68[Dq>v>/TtpLT[=2URNeZMFd&k="
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "+t{J5Y:Vm<Qz.!)b4OVeC[NbmozJw!dNBVVh.sXJ"
-    signing-key: "K(N63+$x0:tEGozAL:%+UDB=!+RZ%[OA:*RjDRXq"
+    key: "P^(XSV={:hUS3BUcAA4J8eR}#akz<!dO?]y]%-#%"
+    signing-key: "8k5c]&ff4wI-WECulnXvJnf>GZI1dD/zq]cF>Br/"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "nzr*Og^V]{F^/ayoWAF&H<x3y^lw=)PnrvVnjW/y"
-    signing-key: "saBy8W8hkAS?&J8/q>Uv1SwD0QB/.>2I-G[=V5Tg"
+    key: "18Lu-ovx.G-O<Sj<2w/<(R-BzaxMSvK&uvU38J%*"
+    signing-key: "Cg%zhj@c>o*^@al.iq[w}2-.iH-H#P:1/Tp*U>kR"

@@ -13,8 +13,8 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "IRd[=EPNf[o(gqHie:Va1*2A1x+YMX@r>G530uXt"
-    signing-key: "99CE{{?nA%YFQqoIofXWSe]l1AuT-<N<5p^FSai2"
+    key: ">pPzkU2)u&Q*cdI5EfN/OY#9z(RtF$vgc!B.>=96"
+    signing-key: ">.4nLTlHGK=F<ivYkT[p/+Lfd&#kH0GR2b4XZxwU"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "M*GVn}M?6F:c.PPkL-?+a)N]ir-(38uL47xz/6(v"
-    signing-key: "dNR}<50KIyXH+mjrvC5Xx*x>x)9^ak^iV!0x-#22"
+    key: "@!QJDm^lwW3B2#mh}iIU6^]jyikZ^.uNt=h{geza"
+    signing-key: "ZFWD#@^&TAi3mTz>g<MUk7AXRzpnY$.7gwcSB-z["

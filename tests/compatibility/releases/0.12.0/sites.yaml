@@ -19,11 +19,11 @@ columns: |2
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "GA1RO7oR^aafBPeXVgcu4x90!3Mx(q>6nK(T+hAh"
-    signing-key: "I%U&$TRxJ:o-OYFH9R%>5xcloP/Lo-izQwzIiUpc"
+    key: "F+m(13hC$3y5U4Ks+(S8WrEi7d$m<VY9fLRMt&76"
+    signing-key: "atn}7uryr/@R3*KCA<eI54Cx-W@Gd3?KYw+B@{&r"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "p.eg&Tk4?Saw&ZrO{YPik%7vakB}ZZq0{*{mX3}A"
-    signing-key: "=P{?%P<ruPba?2vgq<thiB/oPK%X:(1M#9^ebi}-"
+    key: "tgxtRtERxoS3WmZXDDn88tl6I:p[fe*^pqdHh3P+"
+    signing-key: "H]bXkJTu+qUwxlFiw@(H!<zFx1VQY$Q&:zH[@lAz"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "z<ci00C3fqo%m5o/49DP6tq[hiM.{QRcV1fC6Jax"
-    signing-key: "i=eI4iQ6taY*G6nDW^*%nrZkwKzBE}<fs6(-aH0/"
+    key: "xX5Jvj7HRX]HAADJC-[}?K&&@<Xn{ZUHrWtrgp2["
+    signing-key: "G!P$]TolEGo5Tx=+[i#Sh-d.mE5&:N6K8XtFl(Na"

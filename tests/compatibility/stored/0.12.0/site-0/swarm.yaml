@@ -9,7 +9,7 @@ shard: "own"
 rounds: unlimited
 connect-timeout: 14 d
 max-nodes: 3
-admission-key: "U11I]p3=r:E-MfsJc<kp53P8DJOxHvr2Dj{6d)[A 9d85424bb112a44cf4e7ea95"
+admission-key: ":UA^P&3>U}bEGlV&X1i*^r>r(4w]n9a@l?It#[Eg 057c5de6d81c48160b39c6c7"
 
 # The columns that each site's data set must contain.
 columns: |2
@@ -23,9 +23,9 @@ columns: |2
 nodes:
   - name: "a"
     endpoint: "tcp://127.253.0.1:5600"
-    key: "5BSpWfauzOJZjR.h[}GY+d8{%6v:hs7E4qLjK]B0"
-    signing-key: "U11I]p3=r:E-MfsJc<kp53P8DJOxHvr2Dj{6d)[A"
+    key: "V3H1+/{YEG5bHpxP6XdY^vT1T(/3H(eIy}?WZ&5z"
+    signing-key: ":UA^P&3>U}bEGlV&X1i*^r>r(4w]n9a@l?It#[Eg"
   - name: "b"
     endpoint: "tcp://127.253.0.1:5601"
-    key: "Wu0Z4z6vJ}n[UN4({p(Yjr9d0KwE0#]<+>TlsmiG"
-    signing-key: "?biPhQg2C]*s<0z]mG<@agDuXNp[U!BEJUAu{a28"
+    key: "2rfm](Z1rDXFOvaIV9%=a?z4RT6^CcICRYXDvz}{"
+    signing-key: "/ot]zx6D5lR5C(l+xa7*DG>8q1#R>KYXjR::cH@Z"

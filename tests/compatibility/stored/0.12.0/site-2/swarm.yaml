@@ -9,7 +9,7 @@ shard: "own"
 rounds: unlimited
 connect-timeout: 14 d
 max-nodes: 3
-admission-key: "U11I]p3=r:E-MfsJc<kp53P8DJOxHvr2Dj{6d)[A 9d85424bb112a44cf4e7ea95"
+admission-key: ":UA^P&3>U}bEGlV&X1i*^r>r(4w]n9a@l?It#[Eg 057c5de6d81c48160b39c6c7"
 
 # The columns that each site's data set must contain.
 columns: |2
@@ -23,13 +23,13 @@ columns: |2
 nodes:
   - name: "a"
     endpoint: "tcp://127.253.0.1:5600"
-    key: "5BSpWfauzOJZjR.h[}GY+d8{%6v:hs7E4qLjK]B0"
-    signing-key: "U11I]p3=r:E-MfsJc<kp53P8DJOxHvr2Dj{6d)[A"
+    key: "V3H1+/{YEG5bHpxP6XdY^vT1T(/3H(eIy}?WZ&5z"
+    signing-key: ":UA^P&3>U}bEGlV&X1i*^r>r(4w]n9a@l?It#[Eg"
   - name: "b"
     endpoint: "tcp://127.253.0.1:5601"
-    key: "Wu0Z4z6vJ}n[UN4({p(Yjr9d0KwE0#]<+>TlsmiG"
-    signing-key: "?biPhQg2C]*s<0z]mG<@agDuXNp[U!BEJUAu{a28"
+    key: "2rfm](Z1rDXFOvaIV9%=a?z4RT6^CcICRYXDvz}{"
+    signing-key: "/ot]zx6D5lR5C(l+xa7*DG>8q1#R>KYXjR::cH@Z"
 
 # The signed peer records that filled or emptied seats. See p2popt-membership(7).
 cards: |
-  9be6b1db945429e9bb4711b07cbb71faef674ab5106df89ecd9299cb6140a0eb34066dea52fb0c1d636214cf5ecf9391062e490ffae42c222466e6b66a68c20b 2 1 64Ccr9ie?DOiXKjK!N+i(Y?6p&:}As>.AgA@f<-C bki9PsfVbYY{>^=178J4WwcPkUq<(Ws^m0^jTHYr tcp://127.253.0.1:5602 c
+  964df33f0004c6e0aa65d0c1deea29655904bb3cbbc9f71f92db7a9ba38cb6a416d28581c605706a0f2d2bff0cc2cb055d8788d924d92cce96aa6f950c249b00 2 1 DmusjG6l85t/T=bcb@{KQ*6Fm4ZrP.88VXHppF!> PqT[7*=ZgY}p[7Pu]Ht4Lc([sF5pAA-M[=osJ[ju tcp://127.253.0.1:5602 c
