@@ -192,7 +192,8 @@ class Line:
             amplification = 1 if longer.step <= min(self._above, self._below) else 4  # of noise, if one-sided
             allowed = _AGREEMENT * amplification * max(self.noise, best.rounding / 2)
             gap = longer.slope - best.slope
-            if abs(gap) * best.step > allowed:
+            # A truncation error cannot show before the slope or the curvature does.
+            if abs(gap) * best.step > allowed and longer.change >= _VISIBLE * self.noise:
                 # Richardson extrapolation, unless the gap has grown faster than a truncation error does.
                 if amplification == 1 and abs(gap) * best.step < 2 * _NOISY_GROWTH**3 * allowed:
                     best = best._replace(slope=best.slope - gap / (_NOISY_GROWTH**2 - 1))
