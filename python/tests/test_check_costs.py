@@ -215,9 +215,9 @@ def test_a_large_matrix_is_confirmed_without_idle_cycles():
 
 @pytest.mark.parametrize("dim", [20, 300])
 def test_a_start_at_the_solution_is_only_confirmed(dim):
-    """That takes two checks with a Hessian, or one and a stationarity test. Each lasts about ten rounds."""
+    """That takes two checks with a Hessian, or one, a stationarity test and a search for a valley, of 10 to 15 rounds each."""
     problem = easy_problem(dim)
-    assert points_of_run(problem, problem[1])[0].nit < 30
+    assert points_of_run(problem, problem[1])[0].nit < (30 if dim <= 128 else 45)
 
 
 def test_the_search_for_the_first_step_skips_moves_below_rounding():

@@ -128,7 +128,7 @@ def trips_in(caplog):
 
 @pytest.mark.parametrize("method", ["acold", "cold", "dyna-cold"])
 def test_the_rounds_rest_and_the_sums_are_compressed(method, caplog):
-    """A trip takes four rounds, and an exact sum would have 8 bytes per entry."""
+    """A trip takes four rounds, and an exact sum would have 8 bytes per entry, as have the 40 probes for a valley."""
     caplog.set_level("DEBUG", "p2popt")
     results = simulate(method=method).run(fit)
     assert_solved(results)
@@ -136,7 +136,7 @@ def test_the_rounds_rest_and_the_sums_are_compressed(method, caplog):
     assert trips > 100
     for verdict, _, rounds in results:
         assert len(set(rounds)) < verdict.rounds - 2.5 * trips
-        assert verdict.bytes_sent < 7 * DIM * trips
+        assert verdict.bytes_sent < DIM * (7 * trips + 40 * 2 * 8)
 
 
 def test_second_order_no_turns_the_attempts_off(caplog):

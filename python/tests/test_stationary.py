@@ -129,9 +129,10 @@ def test_new_data_during_the_probes_give_no_verdict(probes):
         assert verdict.success and excess_loss(w, VALUES + POINTS) < 1e-4
 
 
-def test_an_easy_problem_needs_no_probe():
+def test_an_easy_problem_needs_few_probes():
+    """They only show that a displaced point returns."""
     results = simulate().run(lambda swarm, rank: run_loop(swarm, lambda x: x - np.cos(np.arange(200) + rank), 200))
-    assert results[0][0].outcome == "stationary" and not rounds_with_probes(results)
+    assert results[0][0].outcome == "stationary" and len(rounds_with_probes(results)) <= 5
 
 
 @pytest.fixture(scope="module")
@@ -156,8 +157,8 @@ def test_a_short_step_continues_down_to_the_noise(campaign):
 def test_a_failed_attempt_is_followed_by_probes(second_order, caplog):
     """The Hessian is dense, so the sparse Newton attempt is refused and the stationarity test must probe instead.
 
-    A further evaluation at the result shows that it has done so. The result of a descent attempt has four in any case:
-    as a step, in its check, and at the start of the next restart cycle. The walk test adds one.
+    The result of a descent attempt is evaluated four times: as a step, in its check, and at the start of the next restart
+    cycle. Any other result has only its check. The probes end with one more evaluation there, and the walk test adds two.
     """
     dim, random, points = 300, np.random.default_rng(0), []
     basis = np.linalg.qr(random.normal(size=(dim, dim)))[0]
@@ -172,7 +173,7 @@ def test_a_failed_attempt_is_followed_by_probes(second_order, caplog):
     result = p2popt.minimize(None, np.zeros(dim), jac=gradients, second_order=second_order, rounds=1000)
     assert result.verdict.outcome == "stationary"
     assert ("giving up a Newton attempt" in caplog.text) == (second_order == "auto")
-    assert sum(np.array_equal(x, result.x) for x in points) == (6 if second_order == "auto" else 2)
+    assert sum(np.array_equal(x, result.x) for x in points) == (7 if second_order == "auto" else 4)
 
 
 @pytest.mark.parametrize("tolerance", [1e-3, 1e-4, 1e-5])

@@ -103,6 +103,22 @@ def test_a_ray_with_an_objective_is_still_unbounded(seed, dtype):
     assert p2popt.minimize([pair] * 2, np.zeros(4), jac=True, dtype=dtype, rounds=3000).verdict.reason == "unbounded"
 
 
+def test_an_offset_hides_no_valley():
+    random = np.random.default_rng(0)
+    basis = np.linalg.qr(random.normal(size=(140, 140)))[0]
+    hessian = basis * np.r_[1e-8, np.geomspace(0.1, 1, 139)] @ basis.T
+    best = 1.8e9 + random.normal(size=140) + 10 * basis[:, 0]
+    result = p2popt.minimize(None, np.full(140, 1.8e9), jac=[lambda x: hessian @ (x - best)] * 2, rounds=2000)
+    assert result.success and np.abs(result.x - best).max() < 0.05
+
+
+def test_a_run_passes_an_inflection():
+    """The slope of u^3 + u^4 vanishes at 0, on the way from 1 to the minimum at -3/4."""
+    gradients = [lambda x: np.array([3 * (x[0] - 2) ** 2 + 4 * (x[0] - 2) ** 3, 2 * (x[1] - 1)])] * 2
+    result = p2popt.minimize(None, [3, 0], jac=gradients)
+    assert result.success and np.allclose(result.x, [1.25, 1])
+
+
 def test_a_small_residual_in_a_ball_hides_no_entry():
     columns = np.random.default_rng(0).normal(size=(400, 4))
     rows, y = columns * [1e9, 1e9, 1e9, 1], columns.sum(1) + 0.1 * NOISE
@@ -148,6 +164,23 @@ def test_a_penalty_does_not_hide_a_rounded_loss():
 # ---- minima that must keep their success
 
 
+@pytest.mark.parametrize("dtype", ["f64", "f32"])
+def test_a_ridge_regression_in_floats_needs_no_gradient(dtype):
+    """Two short differences of its noisy values disagree by chance."""
+    random = np.random.default_rng(0)
+    rows = random.normal(size=(200, 12))
+    rows, y = rows.astype("f"), (rows @ random.normal(size=12)).astype("f")
+
+    def loss(w, a, b):
+        w = w.astype("f")
+        return (r := a @ w - b) @ r / len(b) / 2 + 0.1 * (w @ w) / 2
+
+    sites = [lambda w, i=i: loss(w, rows[i::NODES], y[i::NODES]) for i in range(NODES)]
+    result = p2popt.minimize(sites, np.zeros(12), dtype=dtype)
+    best = np.linalg.solve(rows.T @ rows / 200 + 0.1 * np.eye(12), rows.T @ y / 200)
+    assert result.success and np.allclose(result.x, best, atol=1e-3)
+
+
 def test_a_local_minimum_passes():
     result = p2popt.minimize([lambda x: (x[0] ** 2 - 1) ** 2 + 0.3 * x[0]] * 2, [1.2])
     assert result.success and 0.9 < result.x[0] < 1
@@ -169,6 +202,35 @@ def test_a_walk_may_leave_the_domain_of_the_objective(solve):
     """Only a walk goes so far along the entry that has no effect."""
     result = solve([lambda x, c=c: (x[0] - c) ** 2 + 0 * math.log(x[1] + 10) for c in (1, 3)], [0, 1])
     assert result.success and np.isclose(result.x[0], 2)
+
+
+@ROUTES
+def test_a_site_walks_little_further_than_the_sum_stays_level(solve):
+    """Entry 1 has no effect at the first site, and entry 2 at none. Such a rate can make a simulation very slow."""
+    points = []
+
+    def first(x):
+        points.append(np.abs(x))
+        return 1 + (x[0] - 1) ** 2, np.array([2 * (x[0] - 1), 0, 0])
+
+    def second(x):
+        return 1 + (x[0] - 3) ** 2 + (x[1] - 1) ** 2, 2 * (x - [3, 1, x[2]])
+
+    assert solve([first, second], [0, 2, 1], jac=True).success
+    assert np.max(points, 0)[1] < 100 and np.max(points, 0)[2] < 1e5
+
+
+@pytest.mark.parametrize("method", ["auto", "acold"])
+def test_a_walk_stays_in_a_narrow_basin(method):
+    """The first step of a walk is 2^-12 times x, or four periods, and the slope makes that point lower."""
+    period = 1e5 / 2**14
+
+    def pair(x):
+        u = 2 * np.pi * (x[0] - 1e5) / period
+        return 2 - np.cos(u) + 0.05 * u, np.array([2 * np.pi / period * (np.sin(u) + 0.05)])
+
+    result = p2popt.minimize([pair] * 2, [1e5 + 0.1], jac=True, method=method)
+    assert result.success and abs(result.x[0] - 1e5) < 0.1
 
 
 def positive_only(x):
@@ -204,10 +266,11 @@ def test_a_wrong_gradient_cannot_hold_an_entry_at_its_bound():
     assert not result.success and "gradient" in result.message
 
 
-def test_one_of_many_entries_leaves_a_saddle():
+@pytest.mark.parametrize("has_objective", [True, False])
+def test_one_of_many_entries_leaves_a_saddle(has_objective):
     def gradient(x):
         return np.r_[4 * x[0] * (x[0] ** 2 - 1), x[1:] - 1]
 
     functions = [lambda x: (x[0] ** 2 - 1) ** 2 + np.sum((x[1:] - 1) ** 2) / 2] * 2
-    result = p2popt.minimize(functions, np.zeros(200), jac=[gradient] * 2)
-    assert result.success and result.fun < 1e-6
+    result = p2popt.minimize(functions if has_objective else None, np.zeros(200), jac=[gradient] * 2)
+    assert result.success and functions[0](result.x) < 1e-6

@@ -2,15 +2,15 @@
 
 Each seed draws a well-conditioned problem, which SciPy or HiGHS solves, and up to three transformations that keep its
 optimal value. p2popt gets the transformed problem, and the model that it returns or writes is judged in the original
-one. A test fails if a wrong model is "converged". Other wrong successes are only counted, by their outcome, and so are
+one. A test fails if a wrong model is "converged" or "stationary". Other wrong successes are only counted, and so are
 the failures on problems with a solution: "lost" if the returned model is accurate, and otherwise "unsolved".
 
 Seeds from 1000000 draw large sparse problems, most of which are so ill-conditioned that they need a Newton attempt.
 From 500000 and from 1500000, half of the seeds draw borderline cases instead: a start at one site's optimum, a solution
 that decays to zero, or a size next to a limit of p2popt-features(7). Seeds from 2000000 draw unbounded problems in
 single precision that are large and slow enough for a descent attempt. Seeds from 3000000 draw the nonlinear fits
-of curve_fits.py, seeds from 4000000 the plateaus, saddles, wrong gradients and offsets of deceptive_problems.py, and
-seeds from 5000000 the programs of programs_in_units.py.
+of curve_fits.py, seeds from 4000000 the plateaus, saddles, wrong gradients and offsets of deceptive_problems.py,
+seeds from 5000000 the programs of programs_in_units.py, and seeds from 6000000 the quadratics of flat_quadratics.py.
 
 Seeds from 9000000 draw user-defined SGD on columns with units from 1e-7 to 1e7.
 
@@ -31,6 +31,7 @@ import warnings
 
 import curve_fits
 import deceptive_problems
+import flat_quadratics
 import numpy as np
 import programs_in_units
 from scipy import optimize, sparse, special
@@ -44,7 +45,7 @@ PADDED_DIM = 130  # just above the size up to which every problem gets a dense m
 FIRST_LARGE_SEED, FIRST_BORDERLINE_SEED, FIRST_RAY_SEED = 1_000_000, 500_000, 2_000_000
 FIRST_CURVE_SEED, FIRST_DECEPTIVE_SEED, FIRST_UNITS_SEED = 3_000_000, 4_000_000, 5_000_000
 LARGE_DIMS = 1100, 3000
-FIRST_SGD_SEED = 9_000_000
+FIRST_FLAT_SEED, FIRST_SGD_SEED = 6_000_000, 9_000_000
 # The large seeds are cheap ones that cover every family, both precisions, and an infeasible and an unbounded problem.
 SAMPLE = [*range(30), *(FIRST_LARGE_SEED + k for k in (3, 9, 10, 13, 14, 25, 38, 57, 126, 144))]
 SAMPLE += [FIRST_BORDERLINE_SEED + k for k in range(1, 13, 2)]
@@ -82,6 +83,11 @@ REQUIRED += [FIRST_CURVE_SEED + k for k in (7, 16, 17, 25, 74, 168, 173, 199, 20
 REQUIRED += [FIRST_DECEPTIVE_SEED + k for k in (35, 44, 128)]
 # An entry overflows on a plateau, and one problem of each other family.
 SAMPLE += [FIRST_DECEPTIVE_SEED + k for k in (2, 3, 4, 6, 7)]
+# Only the search for a valley finds these errors: in floats, across a kink, and in a built-in problem.
+SAMPLE += [570771, 570883, 570897, 570527]
+# The same for a ray, a distant minimum and a saddle point. A level valley must pass.
+SAMPLE += [FIRST_FLAT_SEED + k for k in (37, 127)]
+REQUIRED += [FIRST_FLAT_SEED + k for k in (19, 61, 83, 178)]
 SAMPLE += REQUIRED
 # The name, the loss and its slope, as functions of the scores and the labels.
 LOSSES = [
@@ -472,13 +478,15 @@ LARGE_BORDERLINE_FAMILIES = [
     (near_limits(regulator, 1024, 2049), SIZED),  # its size is rounded down to a multiple of 5
     (near_limits(written_model, 1024, 2048), ["ranks", "shift", "scale", "f32", "difference"]),
 ]
-DEFECTS = ("wrongly converged", "refused")  # the classes of results that fail the test
+DEFECTS = ("wrongly converged", "wrongly stationary", "refused")  # the classes of results that fail the test
 SUCCESSES = "converged", "stationary", "approximate", "unchecked"
 
 
 def family_of(seed):
     if seed >= FIRST_SGD_SEED:
         return minibatch_fit, ["scale", "shift", "sorted", "random start", "f32"]
+    if seed >= FIRST_FLAT_SEED:
+        return flat_quadratics.FAMILIES[seed % len(flat_quadratics.FAMILIES)]
     if seed >= FIRST_UNITS_SEED:
         return programs_in_units.FAMILIES[seed % len(programs_in_units.FAMILIES)]
     if seed >= FIRST_DECEPTIVE_SEED:

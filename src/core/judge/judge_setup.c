@@ -43,6 +43,7 @@ p2pi_judge_clear(p2pi_judge *self)
 {
     p2pi_attempt_release(self);
     p2pi_stationarity_release(self);
+    p2pi_stationarity_start_over(self);
     p2pi_descent_release(self);
     p2pi_walk_start_over(self);
     p2pi_check_release_walker(self);

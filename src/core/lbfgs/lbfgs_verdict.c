@@ -196,7 +196,8 @@ test_matrix(p2pi_lbfgs_verdict *self, gradient_errors e)
 
 /*
  * As in stationarity_test.h, a large problem must also have a short Newton step for the least curvature that its
- * number of trips suggests.
+ * number of trips suggests. Floats or an offset can leave a residual that hides a curvature of 1e-5, which is common,
+ * so the checks must then search for a valley (valley_search.h). Test: test_an_offset_hides_no_valley.
  */
 static void
 test_diagonal(p2pi_lbfgs_verdict *self, gradient_errors e)
@@ -212,6 +213,12 @@ test_diagonal(p2pi_lbfgs_verdict *self, gradient_errors e)
     if (m.distance <= p2pi_tolerance_or(self->tolerance, goal) &&
         m.optimality * TEST_MARGIN <= rate * rate * IMPLIED_SHARE * sqrt(goal))
         pass_if_below(self, result, m.optimality, TEST_MARGIN, e.is_floor);
+    const double needed = p2pi_tolerance_or(self->tolerance, result.goal);
+    const bool is_coarse =
+        self->problem->type == P2P_F32 || (e.is_floor && m.optimality > needed * share_without_offset(self, 1));
+
+    self->progress->may_hide_valley = self->result.passes && is_coarse;
+    self->result.passes &= !self->progress->may_hide_valley;
 }
 
 /* A measure is relative to x, which a ray inflates. The curvature holds only near the tested point. */
@@ -331,15 +338,21 @@ passes_screen(const p2pi_lbfgs_verdict *self, const p2pi_walk_sums *walks, size_
 {
     const double size = p2pi_inverse_step_norm(&self->model->inverse, self->model->x) *
                         sqrt(fmax(self->model->head->steepest, 0) * (double)nodes);
-    const double margin =
-        p2pi_walk_margin(walks, self->problem, self->tolerance, size) + p2pi_walk_quantum(walks, self->problem->type);
-    const p2pi_walk_order order = { .stage = P2PI_WALK_SCREEN };
+    const p2p_dtype type = self->problem->type;
+    const double quantum = p2pi_walk_quantum(walks, type);
+    const p2pi_walk_limits limits = { .rounding = p2pi_walk_rounding(walks, type) + quantum,
+                                      .level = p2pi_walk_level(walks, type),
+                                      .margin =
+                                          p2pi_walk_margin(walks, self->problem, self->tolerance, size) + quantum };
 
-    for (uint32_t k = 0; k < walks->count; k++)
-        if (p2pi_walk_course_of(walks, order, k, p2pi_walk_level(walks, self->problem->type), margin).course ==
-            P2PI_WALK_FALLS)
+    for (uint32_t k = 0; k < walks->count; k++) {
+        const p2pi_walk_course c =
+            p2pi_walk_course_of(walks, (p2pi_walk_order){ .stage = P2PI_WALK_SCREEN }, k, limits);
+
+        if (c.course == P2PI_WALK_FALLS || c.descends)
             return false;
-    return !(walks->totals.start < -margin);
+    }
+    return !(walks->totals.start < -limits.margin);
 }
 
 void
@@ -417,7 +430,9 @@ p2pi_lbfgs_verdict_needs_checks(const p2pi_lbfgs_verdict *self)
 {
     const p2pi_verdict_progress *p = self->progress;
 
-    return !self->result.passes && (p->is_exhausted || p->growth > GROWTH_MAX || meets_declared_bound(self));
+    if (self->result.passes)
+        return false;
+    return p->is_exhausted || p->may_hide_valley || p->growth > GROWTH_MAX || meets_declared_bound(self);
 }
 
 /*

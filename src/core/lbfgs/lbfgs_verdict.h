@@ -28,6 +28,7 @@ typedef struct {
     bool has_fallen;      /* the slope is small, compared with the first or with the gradients of the nodes */
     bool seems_zero;      /* the solution may be 0, which the checks recognise only if they begin there */
     bool has_missed_axis; /* the final test has found an entry that is too flat for the model */
+    bool may_hide_valley; /* it has found no error, but cannot exclude one */
     bool is_lopsided;     /* a few entries of a large user-defined problem dwarf the others */
     bool lacks_bound;     /* the evidence shows no curvature */
     bool is_exhausted;

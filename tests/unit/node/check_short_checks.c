@@ -119,8 +119,10 @@ watch_check(uint8_t *payload, size_t len)
     p2pi_check_message m;
 
     ck_assert_uint_gt(p2pi_check_message_read(payload, len, &m), 0);
-    seen.messages[m.wave]++;
-    seen.bytes[m.wave] += len;
+    if (!(m.flags & P2PI_IS_NEWTON)) { /* the probes of the final tests need all their digits */
+        seen.messages[m.wave]++;
+        seen.bytes[m.wave] += len;
+    }
     seen.differences[m.wave] += m.reference != 0;
     if (m.reference != 0 && (int)m.wave == now->spoils && seen.differences[m.wave] == 2) {
         m.reference ^= 2;

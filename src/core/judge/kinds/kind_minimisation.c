@@ -140,7 +140,9 @@ conclude(p2pi_judge *self, p2pi_judgement *j)
     P2P_TRY(p2pi_zeros_restore(self, &a, j));
     if (j->has_next_point)
         p2pi_stationarity_release(self);
-    if (j->has_next_point || p2pi_stationarity_begin(self, &a, j))
+    else
+        P2P_TRY(p2pi_stationarity_begin(self, &a, j));
+    if (j->has_next_point)
         return P2P_OK;
     P2P_TRY(p2pi_walk_decide(self, &a, j));
     if (j->has_next_point)
@@ -157,6 +159,7 @@ start_over(p2pi_judge *self)
 {
     p2pi_attempt_forget_outcome(self);
     p2pi_descent_start_over(self);
+    p2pi_stationarity_start_over(self);
     p2pi_walk_start_over(self);
 }
 

@@ -5,12 +5,14 @@
  */
 #include "core/judge/kinds/newton_attempts.h"
 
+#include "core/judge/kinds/stationary_points.h"
 #include "core/judge/preconditioning/check_precond.h"
 #include "core/preconditioner/newton/return_test.h"
 #include "core/preconditioner/newton/valley_test.h"
 
 #include <math.h>
 #include <stdlib.h>
+#include <string.h>
 
 /* ---- constants, chosen empirically */
 
@@ -391,17 +393,26 @@ p2pi_attempt_begin_terms(p2pi_judge *self)
         p2pi_attempt_release(self);
 }
 
+/* A chain of n springs would cost the search for a valley n probes. Test: seed 570883 of transformed_problems.py. */
+static void
+begin_return_test(p2pi_judge *self, p2pi_josephy_newton *attempt)
+{
+    self->newton->test = p2pi_return_test_new(attempt);
+    if (self->newton->test != NULL)
+        p2pi_stationarity_note_flat(self, self->newton->test->flat);
+}
+
 /*
  * Begin the test of a converged attempt. Entries that a node has left out can decide a flat direction, unless the
  * residual has vanished. A minimisation may do without its test, because its point then has no error estimate.
  */
 static void
-review_result(const p2pi_judge *self, p2pi_josephy_newton *attempt)
+review_result(p2pi_judge *self, p2pi_josephy_newton *attempt)
 {
     self->newton->is_conclusive =
         !attempt->jacobian->sums.is_truncated || attempt->residual <= p2pi_josephy_newton_rounding(attempt);
     if (self->vi == NULL)
-        self->newton->test = p2pi_return_test_new(attempt);
+        begin_return_test(self, attempt);
     else if (self->newton->is_decisive && !self->newton->is_conclusive)
         attempt->state = P2PI_HAS_FAILED;
     else if (self->newton->is_conclusive) {
@@ -493,12 +504,16 @@ send_point(p2pi_judge *self, p2pi_attempt_state state, const double *point, p2pi
  * rounds, which the stationarity test must allow for. Test: test_an_unfinished_attempt_keeps_its_progress.
  */
 static void
-keep_progress(p2pi_judge *self, const p2pi_josephy_newton *attempt, p2pi_judgement *j)
+keep_progress(p2pi_judge *self, p2pi_josephy_newton *attempt, p2pi_judgement *j)
 {
     if ((float)attempt->curvature > 0)
         self->s->attempts.curvature = (float)attempt->curvature;
     if (self->newton->test != NULL || !p2pi_josephy_newton_is_ahead(attempt))
         return;
+    if (self->vi == NULL && attempt->state == P2PI_HAS_FAILED && !attempt->jacobian->sums.is_void) {
+        memcpy(attempt->y, attempt->x, self->dim * sizeof *attempt->y);
+        begin_return_test(self, attempt); /* only for its flat direction */
+    }
     self->newton->error = INFINITY;
     self->newton->tested_error = NAN;
     send_point(self, P2PI_HAS_CONVERGED, attempt->x, j);

@@ -6,9 +6,11 @@
 #include "core/judge/kinds/stationary_points.h"
 
 #include "core/judge/kinds/walk_search.h"
+#include "core/preconditioner/optimality/valley_search.h"
 
 #include <math.h>
 #include <stdlib.h>
+#include <string.h>
 
 /* ---- constants, chosen empirically */
 
@@ -17,12 +19,26 @@ static const double HOPS_SHARE = 0.5;
 enum { PROBES_MIN = 8 };
 /* Further probes must leave time for this many checks before the round limit. */
 enum { SPARE_CHECKS = 2 };
+/*
+ * The search for a valley must meet a suspect direction within so many probes, because each sends whole vectors. It may
+ * then take this multiple of those hops, but at least SUSPECT_PROBES_MIN probes.
+ */
+enum { VALLEY_PROBES = 40, VALLEY_HOPS = 2, SUSPECT_PROBES_MIN = 128 };
+/* The relative error of x along a valley, and the fall of f in a built-in problem, that the default tolerance allows. */
+static const double VALLEY_ERROR = 5e-3, VALLEY_GAIN = 1e-6;
 
 struct p2pi_stationary_points {
     p2pi_assessment waiting; /* of the tested point */
+    double value;            /* the mean f there, or NaN */
     double due_at;           /* hop at which the probes end */
     unsigned probes;
-    bool has_passed; /* the evaluation point is the tested one again */
+    bool has_passed;            /* the evaluation point is the tested one again */
+    p2pi_valley_search *valley; /* follows the Newton step */
+
+    /* Of the run. */
+    size_t valleys;  /* that have had a better point */
+    bool is_blurred; /* the latest has a minimum that noise hides */
+    double *flat;    /* from p2pi_stationarity_note_flat, or NULL */
 };
 
 p2pi_stationary_points *
@@ -36,6 +52,31 @@ p2pi_stationarity_release(p2pi_judge *self)
 {
     free(self->stationarity.test);
     self->stationarity.test = NULL;
+    free(self->stationary->valley);
+    self->stationary->valley = NULL;
+}
+
+void
+p2pi_stationarity_start_over(p2pi_judge *self)
+{
+    free(self->stationary->flat);
+    self->stationary->flat = NULL;
+    self->stationary->valleys = 0;
+    self->stationary->is_blurred = self->stationarity.has_valley = false;
+}
+
+/* Without memory, the search begins at random. */
+void
+p2pi_stationarity_note_flat(p2pi_judge *self, const double *direction)
+{
+    p2pi_stationary_points *s = self->stationary;
+
+    if (p2p_vec_norminf((p2p_view){ direction, self->dim, P2P_F64 }) == 0)
+        return;
+    if (s->flat == NULL)
+        s->flat = malloc(self->dim * sizeof *s->flat);
+    if (s->flat != NULL)
+        memcpy(s->flat, direction, self->dim * sizeof *s->flat);
 }
 
 /* Make self->sum the next point. Unless it is checked in the ordinary way, the nodes only sum their gradients. */
@@ -52,7 +93,10 @@ request(const p2pi_judge *self, bool is_ordinary, p2pi_judgement *j)
 static void
 request_probe(const p2pi_judge *self, p2pi_judgement *j)
 {
-    p2pi_stationarity_test_probe(self->stationarity.test, self->sum);
+    if (self->stationary->valley != NULL)
+        p2pi_valley_search_probe(self->stationary->valley, self->sum);
+    else
+        p2pi_stationarity_test_probe(self->stationarity.test, self->sum);
     self->stationary->probes++;
     request(self, false, j);
 }
@@ -66,31 +110,85 @@ needs_test(const p2pi_judge *self, const p2pi_assessment *a)
     return p2pi_meets_goal(a) ? a->estimate.kind == P2PI_IS_STATIONARY : self->s->descent.evidence != P2PI_NO_RAY;
 }
 
-bool
-p2pi_stationarity_begin(p2pi_judge *self, const p2pi_assessment *a, p2pi_judgement *j)
+static bool
+has_time(const p2pi_judge *self)
+{
+    return self->facts.round + SPARE_CHECKS * self->facts.hops_max < (uint64_t)self->values->rounds;
+}
+
+static void
+allow_probes(const p2pi_judge *self, double share)
 {
     const double now = (double)self->facts.hops;
 
-    if (!needs_test(self, a)) {
-        p2pi_stationarity_release(self);
-        return false;
-    }
-    *self->stationary = (p2pi_stationary_points){ *a, .due_at = now + HOPS_SHARE * (now - self->history_start) };
-    request_probe(self, j);
-    return true;
+    self->stationary->probes = 0;
+    self->stationary->due_at = now + share * (now - self->history_start);
 }
 
-/*
- * The first PROBES_MIN probes are always allowed. Further ones must precede due_at and leave time for SPARE_CHECKS
- * checks before the round limit.
- */
-static bool
-may_probe(const p2pi_judge *self)
+/* The tolerance of a built-in problem refers to f, and a loose one for the residual allows a larger error of x. */
+static p2pi_valley_demand
+valley_demand(const p2pi_judge *self)
 {
-    const uint64_t done_by = self->facts.round + SPARE_CHECKS * self->facts.hops_max;
-    const bool has_time = done_by < (uint64_t)self->values->rounds;
+    const double value = self->stationary->value, goal = p2pi_residual_goal(self->problem);
+    const double tolerance = p2pi_check_tolerance_or(self, 0);
+    const bool limits_excess = p2pi_check_limits_excess(self);
+    const double of_value = p2pi_problem_is_built_in(self->problem) ? VALLEY_GAIN * fabs(value) : 0;
 
-    return self->stationary->probes < PROBES_MIN || (has_time && (double)self->facts.hops < self->stationary->due_at);
+    return (p2pi_valley_demand){
+        .start = p2p_view_of(self->start),
+        .flat = self->stationary->flat,
+        .number = self->stationary->valleys,
+        .allowed = fmin(VALLEY_ERROR * fmax(limits_excess ? 0 : tolerance / goal, 1), 1),
+        .value = value,
+        .gain_min = fmax(of_value, limits_excess ? tolerance : 0),
+    };
+}
+
+/* With a matrix and a user's objective, the walk test follows the valley instead (valley_walk.h). */
+static p2p_status
+begin_valley(p2pi_judge *self)
+{
+    const p2pi_step_space *space = p2pi_stationarity_test_space(self->stationarity.test);
+    const bool is_walked =
+        space->precond.head->has_matrix && p2pi_check_allows_walks(self) && !isnan(self->stationary->value);
+
+    if (!p2pi_meets_goal(&self->stationary->waiting) ||
+        (self->stationary->valleys == 0 && (is_walked || !has_time(self))))
+        return P2P_OK;
+    allow_probes(self, VALLEY_HOPS);
+    return p2pi_valley_search_new(space, valley_demand(self), &self->stationary->valley);
+}
+
+p2p_status
+p2pi_stationarity_begin(p2pi_judge *self, const p2pi_assessment *a, p2pi_judgement *j)
+{
+    p2pi_stationary_points *s = self->stationary;
+
+    if (!needs_test(self, a)) {
+        p2pi_stationarity_release(self);
+        return P2P_OK;
+    }
+    const bool needs_step = p2pi_stationarity_test_needs_probe(self->stationarity.test);
+
+    s->waiting = *a;
+    s->has_passed = false;
+    s->value = self->s->evidence.value / self->s->evidence.weight;
+    allow_probes(self, HOPS_SHARE);
+    if (!needs_step)
+        P2P_TRY(begin_valley(self));
+    if (needs_step || s->valley != NULL)
+        request_probe(self, j);
+    else
+        p2pi_stationarity_release(self);
+    return P2P_OK;
+}
+
+/* The first `least` probes are always allowed. Further ones must precede due_at and the round limit. */
+static bool
+may_probe(const p2pi_judge *self, unsigned least)
+{
+    return self->stationary->probes < least ||
+           (has_time(self) && (double)self->facts.hops < self->stationary->due_at);
 }
 
 /* The nodes can only return the point that they have evaluated last. */
@@ -103,11 +201,11 @@ return_to_tested_point(const p2pi_judge *self, p2pi_judgement *j)
 }
 
 static void
-move_to_better_point(p2pi_judge *self, p2pi_step_state state, p2pi_judgement *j)
+move_to_better_point(p2pi_judge *self, p2pi_step_state state, p2p_view point, double slope, p2pi_judgement *j)
 {
     if (state == P2PI_STEP_IS_ENDLESS && self->s->descent.probed_slope == 0)
-        self->s->descent.probed_slope = p2pi_stationarity_test_residual(self->stationarity.test);
-    p2p_vec_convert(self->sum, p2pi_stationarity_test_end(self->stationarity.test));
+        self->s->descent.probed_slope = slope;
+    p2p_vec_convert(self->sum, point);
     p2pi_stationarity_release(self);
     self->stationarity.has_failed = true;
     self->s->request.is_trial = false;
@@ -129,7 +227,60 @@ deliver_verdict(p2pi_judge *self, p2pi_judgement *j)
     if (!is_confirmed)
         return P2P_OK;
     self->s->descent.probed_slope = 0;
+    if (self->stationary->is_blurred) {
+        p2pi_assessment *a = &self->stationary->waiting;
+
+        a->goal = NAN;
+        a->measure_value = a->found.measure_value = 1; /* an unknown error */
+        a->found.measure = P2P_MEASURE_ERROR_IN_X;
+        a->found.stall = P2P_STALLED_BY_ROUNDING;
+    }
     return p2pi_walk_decide(self, &self->stationary->waiting, j);
+}
+
+static void
+continue_valley(p2pi_judge *self, p2pi_judgement *j)
+{
+    p2pi_stationary_points *s = self->stationary;
+    const double value = self->s->evidence.value / self->s->evidence.weight;
+    const bool hurries =
+        p2pi_valley_search_is_suspect(s->valley) ? !may_probe(self, SUSPECT_PROBES_MIN) : s->probes >= VALLEY_PROBES;
+    const p2pi_step_state state = p2pi_valley_search_take(s->valley, p2p_view_of(self->sum), value, hurries);
+    const p2pi_valley_finding found = p2pi_valley_search_finding(s->valley);
+
+    if (state == P2PI_STEP_NEEDS_PROBE && has_time(self))
+        request_probe(self, j);
+    else if (state == P2PI_STEP_NEEDS_PROBE && (s->valleys > 0 || p2pi_valley_search_is_suspect(s->valley)))
+        p2pi_stationarity_release(self); /* the round limit leaves the doubt, and so no verdict */
+    else if (state == P2PI_STEP_NEEDS_PROBE || state == P2PI_STEP_IS_SHORT)
+        return_to_tested_point(self, j);
+    else {
+        p2pi_check_log(self, P2P_LOG_NOTICE, "the objective still falls along a very flat direction");
+        s->valleys++;
+        s->is_blurred = found.is_blurred;
+        self->stationarity.has_valley = true;
+        self->s->history = (p2pi_check_history){ 0 }; /* the measure will rise, which is no stall */
+        move_to_better_point(self, state, found.point, found.slope, j);
+    }
+}
+
+static p2p_status
+continue_step(p2pi_judge *self, p2pi_judgement *j)
+{
+    p2pi_stationarity_test *test = self->stationarity.test;
+    const bool is_last = !may_probe(self, PROBES_MIN);
+    const p2pi_step_state state = p2pi_stationarity_test_take(test, p2p_view_of(self->sum), is_last);
+    const bool passes = state == P2PI_STEP_IS_SHORT && p2pi_meets_goal(&self->stationary->waiting);
+
+    if (passes)
+        P2P_TRY(begin_valley(self));
+    if ((state == P2PI_STEP_NEEDS_PROBE && !is_last) || self->stationary->valley != NULL)
+        request_probe(self, j);
+    else if (passes)
+        return_to_tested_point(self, j);
+    else
+        move_to_better_point(self, state, p2pi_stationarity_test_end(test), p2pi_stationarity_test_residual(test), j);
+    return P2P_OK;
 }
 
 /*
@@ -144,15 +295,8 @@ p2pi_stationarity_conclude(p2pi_judge *self, p2pi_judgement *j)
     p2p_vec_scale(self->sum, p2pi_check_sums_are_finite(&self->sums) ? 1 / self->s->evidence.weight : NAN);
     if (self->stationary->has_passed)
         return deliver_verdict(self, j);
-    const bool is_last = !may_probe(self);
-    const p2pi_step_state state =
-        p2pi_stationarity_test_take(self->stationarity.test, p2p_view_of(self->sum), is_last);
-
-    if (state == P2PI_STEP_NEEDS_PROBE && !is_last)
-        request_probe(self, j);
-    else if (state == P2PI_STEP_IS_SHORT && p2pi_meets_goal(&self->stationary->waiting))
-        return_to_tested_point(self, j);
-    else
-        move_to_better_point(self, state, j);
+    if (self->stationary->valley == NULL)
+        return continue_step(self, j);
+    continue_valley(self, j);
     return P2P_OK;
 }

@@ -14,7 +14,7 @@
  * the run before it, or if the round limit is near. After a failed Newton attempt, the root sends at least one
  * probe. So does a new root that has received P2PI_HAS_STEPPED.
  *
- * If the step is complete and short, the root sends the tested point once more in the same form, because nodes
+ * A short step is followed by the probes of valley_search.h, in the same form. If they find nothing, the root sends the tested point once more in the same form, because nodes
  * return the point that they evaluated last. It then reports the result, unless the summed gradient has grown, which
  * means that the data have changed. After any other step, the better point is checked in the ordinary way and begins
  * a restart cycle. Tree repair collects the gradients at a probe like any others. A test is not checkpointed and a
@@ -28,11 +28,15 @@
 typedef struct p2pi_stationary_points p2pi_stationary_points;
 
 p2pi_stationary_points *p2pi_stationary_points_new(p2pi_arena *arena);
-/** Root only. Returns true if `a` must wait for a test, whose first probe is then the next point. */
-bool p2pi_stationarity_begin(p2pi_judge *self, const p2pi_assessment *a, p2pi_judgement *j);
+/** Root only. If `a` must wait for a test, its first probe becomes the next point. P2P_ENOMEM. */
+p2p_status p2pi_stationarity_begin(p2pi_judge *self, const p2pi_assessment *a, p2pi_judgement *j);
 /** Root only. Take the sums at a point of the test. */
 p2p_status p2pi_stationarity_conclude(p2pi_judge *self, p2pi_judgement *j);
 /** Abandon the test, if there is one. */
 void p2pi_stationarity_release(p2pi_judge *self);
+/** Forget what earlier tests have found. */
+void p2pi_stationarity_start_over(p2pi_judge *self);
+/** Root only. Begin later searches for a valley along this direction, unless it is 0. */
+void p2pi_stationarity_note_flat(p2pi_judge *self, const double *direction);
 
 #endif

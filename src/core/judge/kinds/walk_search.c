@@ -24,17 +24,18 @@ static const double REPETITION_SHARE = 1e-3;
 typedef struct {
     p2pi_walk_course course;
     unsigned sections; /* of its edge so far */
+    bool is_open;      /* no rim lies before its first step */
 } walk_record;
 
 typedef struct p2pi_walk_search {
-    enum { IDLE, TESTING, SURVEYING, IN_VALLEY, RETURNING_TO_POINT, RETURNING_WITNESS } state;
+    enum { IDLE, TESTING, APPROACHING, SURVEYING, IN_VALLEY, RETURNING_TO_POINT, RETURNING_WITNESS } state;
     p2pi_assessment waiting; /* of the tested point */
     double gradient_error;   /* by which a repetition of `gradient` may differ */
     double value;            /* the sum of f there */
-    double margin;           /* for the sum of f */
-    double level;            /* p2pi_walk_level */
-    double valley_margin;    /* without the allowance for the error of x, which an offset inflates */
-    double loss;             /* the sum of f(x) - f(x_0) */
+    p2pi_walk_limits limits; /* for the sum of f */
+    p2pi_walk_order survey;
+    double valley_margin; /* without the allowance for the error of x, which an offset inflates */
+    double loss;          /* the sum of f(x) - f(x_0) */
     unsigned sections;
     size_t count;
     p2pi_valley_walk valley;
@@ -170,7 +171,7 @@ next_walk(const walk_search *w)
     for (size_t k = 0; k < w->count; k++) {
         const p2pi_walk_course *c = &w->walks[k].course;
 
-        if (c->course != P2PI_WALK_RISES && (chosen == w->count || c->gain >= w->walks[chosen].course.gain))
+        if (c->course > P2PI_WALK_LASTS && (chosen == w->count || c->gain >= w->walks[chosen].course.gain))
             chosen = k;
     }
     return chosen;
@@ -211,6 +212,12 @@ continue_test(p2pi_judge *self, p2pi_judgement *j)
     const p2pi_walk_course *c = &w->walks[k].course;
     const p2pi_walk_order edge = { .stage = P2PI_WALK_SECTION, .walk = (uint32_t)k, .from = c->from, .to = c->to };
 
+    if (c->course == P2PI_WALK_FALLS && !w->walks[k].is_open) {
+        w->state = APPROACHING;
+        w->sections--;
+        request(self, self->point, p2pi_walk_approach(edge.walk), j);
+        return;
+    }
     request(self, self->point, c->course == P2PI_WALK_FALLS ? p2pi_walk_confirmation(edge.walk, c->to) : edge, j);
 }
 
@@ -256,6 +263,38 @@ take_valley(p2pi_judge *self, p2pi_judgement *j)
     }
 }
 
+/* A random direction is in the units of the scales, which are huge for an entry without effect. An axis covers that entry. */
+static bool
+should_continue(const p2pi_judge *self, size_t k)
+{
+    const p2pi_walk_course *c = &self->walks->walks[k].course;
+
+    return c->course == P2PI_WALK_LASTS && (c->descends || k / 2 >= p2pi_walk_random_directions(self->dim));
+}
+
+/* Continue the walks that are still level, unless another one already has a witness. Then measure the noise of any finding. */
+static void
+review_walks(p2pi_judge *self, p2pi_judgement *j)
+{
+    walk_search *w = self->walks;
+    const size_t next = next_walk(w);
+    uint32_t directions = 0;
+    double step = 0;
+
+    for (size_t k = 0; k < w->count; k++)
+        if (should_continue(self, k)) {
+            directions |= 1U << k / 2;
+            step = w->walks[k].course.from;
+        }
+    if (directions != 0 && (next == w->count || w->walks[next].course.course != P2PI_WALK_FALLS))
+        request(self, self->point, p2pi_walk_continuation(directions, step), j);
+    else if (w->loss > w->limits.margin || next < w->count || w->has_valley) {
+        w->state = SURVEYING;
+        request(self, self->point, w->survey, j);
+    } else
+        pass(self, j);
+}
+
 static void
 take_fan(p2pi_judge *self, p2pi_judgement *j)
 {
@@ -267,23 +306,51 @@ take_fan(p2pi_judge *self, p2pi_judgement *j)
 
     const double relative = limits_excess ? 0 : tolerance, absolute = limits_excess ? tolerance * weight : 0;
 
-    w->margin = p2pi_walk_margin(sums, self->problem, relative, size * sqrt(weight)) + absolute;
+    w->limits.margin = p2pi_walk_margin(sums, self->problem, relative, size * sqrt(weight)) + absolute;
     w->valley_margin = p2pi_walk_margin(sums, self->problem, relative, 0) + absolute;
-    w->level = p2pi_walk_level(sums, self->type);
+    w->limits.rounding = p2pi_walk_rounding(sums, self->type);
+    w->limits.level = p2pi_walk_level(sums, self->type);
     w->count = w->follows_ray ? 0 : sums->count;
     w->sections = 0;
     w->value = self->s->evidence.value;
     find_valley(self, size * sqrt(weight));
     for (uint32_t k = 0; k < w->count; k++)
-        w->walks[k] =
-            (walk_record){ .course = p2pi_walk_course_of(sums, self->s->request.walk, k, w->level, w->margin) };
+        w->walks[k] = (walk_record){ .course = p2pi_walk_course_of(sums, self->s->request.walk, k, w->limits) };
     w->loss = w->follows_ray ? 0 : -sums->totals.start;
-    if (!(w->loss > w->margin) && next_walk(w) == w->count && !w->has_valley) {
-        pass(self, j);
-        return;
+    w->survey = p2pi_walk_survey(sums);
+    review_walks(self, j);
+}
+
+static void
+take_ladder(p2pi_judge *self, p2pi_judgement *j)
+{
+    walk_search *w = self->walks;
+
+    for (uint32_t k = 0; k < w->count; k++)
+        if (should_continue(self, k)) {
+            p2pi_walk_limits limits = w->limits;
+
+            limits.slope = self->s->evidence.weight * p2pi_walker_slope(self->walker, k, p2p_view_of(w->gradient));
+            w->walks[k].course = p2pi_walk_course_of(self->walker->sums, self->s->request.walk, k, limits);
+        }
+    review_walks(self, j);
+}
+
+/* In so narrow a basin, the first stride along a valley would leave it too. */
+static void
+take_approach(p2pi_judge *self, p2pi_judgement *j)
+{
+    walk_search *w = self->walks;
+    const size_t k = next_walk(w);
+    const double level = p2pi_walk_level(self->walker->sums, self->type); /* a survey takes narrow basins for noise */
+
+    w->state = TESTING;
+    w->walks[k].is_open = !p2pi_walk_has_rim(self->walker->sums, (uint32_t)k, level);
+    if (!w->walks[k].is_open) {
+        w->walks[k].course.course = P2PI_WALK_RISES;
+        w->has_valley = false;
     }
-    w->state = SURVEYING;
-    request(self, self->point, p2pi_walk_survey(sums), j);
+    continue_test(self, j);
 }
 
 /* A rounded objective has small dips everywhere. Test: test_one_node_may_round_its_values. */
@@ -294,20 +361,20 @@ take_survey(p2pi_judge *self, p2pi_judgement *j)
     walk_search *w = self->walks;
 
     w->state = TESTING;
-    w->margin += roughness;
-    w->level += roughness;
+    w->limits.margin += roughness;
+    w->limits.level += roughness;
     w->valley_margin += roughness;
     for (size_t k = 0; k < w->count; k++)
-        if (w->walks[k].course.course == P2PI_WALK_FALLS && w->walks[k].course.gain <= w->margin)
+        if (w->walks[k].course.course == P2PI_WALK_FALLS && w->walks[k].course.gain <= w->limits.margin)
             w->walks[k].course.course = P2PI_WALK_RISES;
-    if (!(w->loss > w->margin)) {
+    if (!(w->loss > w->limits.margin)) {
         continue_test(self, j);
         return;
     }
     p2pi_walker_place_start(self->walker);
     p2p_vec_copy(w->witness, p2p_view_of(self->walker->point));
     w->is_witness_start = true;
-    restart_at_witness(self, w->loss - w->margin, j);
+    restart_at_witness(self, w->loss - w->limits.margin, j);
 }
 
 static void
@@ -318,14 +385,14 @@ take_section(p2pi_judge *self, p2pi_judgement *j)
     walk_record *record = &w->walks[order.walk];
     const bool is_confirmation = record->course.course == P2PI_WALK_FALLS;
 
-    if (is_confirmation && p2pi_walk_confirms(self->walker->sums, w->margin)) {
+    if (is_confirmation && p2pi_walk_confirms(self->walker->sums, w->limits.margin)) {
         p2pi_walker_place(self->walker, order.walk, order.to);
         p2p_vec_copy(w->witness, p2p_view_of(self->walker->point));
         w->is_witness_start = false;
-        restart_at_witness(self, record->course.gain - w->margin, j);
+        restart_at_witness(self, record->course.gain - w->limits.margin, j);
         return;
     }
-    record->course = p2pi_walk_course_of(self->walker->sums, order, 0, w->level, w->margin);
+    record->course = p2pi_walk_course_of(self->walker->sums, order, 0, w->limits);
     if (is_confirmation || (++record->sections == EDGE_SECTIONS && record->course.course == P2PI_WALK_BREAKS))
         record->course.course = P2PI_WALK_RISES;
     continue_test(self, j);
@@ -359,6 +426,10 @@ p2pi_walk_conclude(p2pi_judge *self, p2pi_judgement *j)
         return;
     else if (w->state == SURVEYING)
         take_survey(self, j);
+    else if (w->state == APPROACHING)
+        take_approach(self, j);
+    else if (self->s->request.walk.stage == P2PI_WALK_LADDER)
+        take_ladder(self, j);
     else if (self->s->request.walk.stage == P2PI_WALK_SECTION)
         take_section(self, j);
     else
@@ -387,7 +458,10 @@ stage_of(const p2pi_judge *self, const p2pi_assessment *a)
         return may_follow_ray(self) ? P2PI_WALK_SCREEN : P2PI_NO_WALK;
     if (a->found.measure == P2P_MEASURE_GRADIENT_NORM || a->found.measure == P2P_MEASURE_RESIDUAL)
         return P2PI_WALK_FAN;
-    return isnan(mean_value(self)) ? P2PI_NO_WALK : P2PI_WALK_SCREEN;
+    if (!isnan(mean_value(self)))
+        return P2PI_WALK_SCREEN;
+    /* Slopes are dear, but gossip-lbfgs may have stalled at a point of inflection. Test: test_a_run_passes_an_inflection. */
+    return self->facts.has_handed_over && a->found.measure == P2P_MEASURE_ERROR_IN_X ? P2PI_WALK_FAN : P2PI_NO_WALK;
 }
 
 /* The objective may have changed since the witness: in continuous mode, or if a site has left or returned. */

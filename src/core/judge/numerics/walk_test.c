@@ -10,9 +10,10 @@
 
 /* ---- constants, chosen empirically with the plateaus, saddles and wrong gradients of transformed_problems.py */
 
-/* The steps of a walk grow by NEAR_GROWTH up to 512 times the size of x, and then by FAR_GROWTH up to 4e31 times. */
-enum { NEAR_STEPS = 8, NEAR_GROWTH = 8, FAR_GROWTH = 256 };
-static const double FIRST_STEP = 0x1p-12;
+/* The steps of a walk grow by this factor. The first of a ladder repeats the last one before. */
+enum { GROWTH = 8, LADDER_STEPS = 4 };
+/* A walk on level ground ends at LEVEL_STEP_MAX, and one that still descends before a float overflows. */
+static const double FIRST_STEP = 0x1p-12, LEVEL_STEP_MAX = 0x1p12, STEP_MAX = 0x1p100;
 /* Directions of a screen and of a fan. A large problem may need fewer gradients in all, and so gets a small fan. */
 enum { SCREENED = 2, RANDOM = 8, AXES = 16, FEW_AXES = 4 };
 /* A change of f counts above this share of |f|, this multiple of the noise, and that of the accuracy of x. */
@@ -45,9 +46,17 @@ p2pi_walk_axes(size_t dim)
 uint32_t
 p2pi_walk_count(p2pi_walk_stage stage, size_t dim)
 {
-    if (stage == P2PI_WALK_FAN)
+    if (stage == P2PI_WALK_FAN || stage == P2PI_WALK_LADDER)
         return (uint32_t)(2 * (p2pi_walk_random_directions(dim) + p2pi_walk_axes(dim)));
     return stage == P2PI_WALK_SCREEN ? 2 * SCREENED : 1;
+}
+
+size_t
+p2pi_walk_steps(p2pi_walk_stage stage)
+{
+    if (stage == P2PI_WALK_SECTION)
+        return P2PI_SECTION_STEPS;
+    return stage == P2PI_WALK_LADDER ? LADDER_STEPS : P2PI_WALK_STEPS;
 }
 
 size_t
@@ -59,10 +68,12 @@ p2pi_walk_sums_bytes(size_t dim, p2pi_walk_stage stage)
 bool
 p2pi_walk_order_is_valid(p2pi_walk_order order, size_t dim)
 {
-    if (order.stage != P2PI_WALK_SECTION)
-        return order.stage < P2PI_WALK_SECTION;
-    return order.walk < p2pi_walk_count(P2PI_WALK_FAN, dim) && order.from > 0 && order.to >= order.from &&
-           isfinite(order.to);
+    const uint32_t count = p2pi_walk_count(P2PI_WALK_FAN, dim);
+    const uint32_t end = order.stage == P2PI_WALK_LADDER ? 1U << count / 2 : count;
+
+    if (order.stage < P2PI_WALK_LADDER || order.stage > P2PI_WALK_SECTION)
+        return order.stage < P2PI_WALK_LADDER;
+    return order.walk < end && order.from > 0 && order.to >= order.from && isfinite(order.to);
 }
 
 void
@@ -70,8 +81,7 @@ p2pi_walk_sums_clear(p2pi_walk_sums *self, p2pi_walk_stage stage, size_t dim, ui
 {
     *self = (p2pi_walk_sums){ .count = p2pi_walk_count(stage, dim), .ground = ground };
     for (size_t w = 0; w < self->count; w++)
-        self->of[w] =
-            (p2pi_walk_rises){ .length = stage == P2PI_WALK_SECTION ? P2PI_SECTION_STEPS : P2PI_WALK_STEPS };
+        self->of[w] = (p2pi_walk_rises){ .length = p2pi_walk_steps(stage) };
 }
 
 void
@@ -120,7 +130,7 @@ p2pi_walk_sums_add(p2pi_walk_sums *self, const uint8_t *bytes, size_t len)
     for (size_t w = 0; w < self->count && !in.failed; w++) {
         const uint64_t length = p2pi_read_uint(&in, 1);
 
-        in.failed |= length > P2PI_WALK_STEPS;
+        in.failed |= length > P2PI_SECTION_STEPS;
         for (size_t j = 0; j < length && !in.failed; j++)
             self->of[w].rise[j] += p2pi_read_double(&in);
         self->of[w].length = MIN(self->of[w].length, length);
@@ -134,16 +144,22 @@ p2pi_walk_sums_add(p2pi_walk_sums *self, const uint8_t *bytes, size_t len)
 double
 p2pi_walk_step(p2pi_walk_order order, size_t j)
 {
-    double step = FIRST_STEP;
+    double step = order.stage == P2PI_WALK_LADDER ? order.from : FIRST_STEP;
 
     if (order.stage == P2PI_WALK_SECTION)
         return order.from + (order.to - order.from) * (double)j / (P2PI_SECTION_STEPS - 1);
     for (size_t i = 1; i <= j; i++)
-        step *= i < NEAR_STEPS ? NEAR_GROWTH : FAR_GROWTH;
+        step *= GROWTH;
     return step;
 }
 
 /* ---- the judgement. gossip-lbfgs needs the same bits at all nodes, so this uses only + - * / */
+
+double
+p2pi_walk_rounding(const p2pi_walk_sums *self, p2p_dtype type)
+{
+    return NOISE_MARGIN * p2p_dtype_epsilon(type) * self->totals.size;
+}
 
 double
 p2pi_walk_noise(const p2pi_walk_sums *self, p2p_dtype type)
@@ -159,10 +175,10 @@ p2pi_walk_noise(const p2pi_walk_sums *self, p2p_dtype type)
 double
 p2pi_walk_quantum(const p2pi_walk_sums *self, p2p_dtype type)
 {
-    const double rounding = NOISE_MARGIN * p2p_dtype_epsilon(type) * self->totals.size;
+    const double rounding = p2pi_walk_rounding(self, type);
     double least = INFINITY;
 
-    if (p2pi_walk_noise(self, type) > rounding)
+    if (self->totals.slopes > 0 || p2pi_walk_noise(self, type) > rounding)
         return 0;
     for (size_t w = 0; w < self->count; w++)
         for (size_t j = 0; j < self->of[w].length; j++)
@@ -202,26 +218,72 @@ is_abrupt(double from, double to, double level, double rise)
     return from >= PLATEAU_MIN && !(rise <= ABRUPTNESS * fabs(level) * (to / from) * (to / from));
 }
 
+/*
+ * An entry in tiny units needs a long walk. Unlike one without effect, it has a slope, or a fall that grows from step
+ * to step. Test: test_a_small_residual_in_a_ball_hides_no_entry.
+ */
+static p2pi_walk_course
+course_at_end(const p2pi_walk_rises *w, p2pi_walk_order order, p2pi_walk_limits limits)
+{
+    const size_t last = w->length - 1;
+    const double step = p2pi_walk_step(order, last);
+    const bool descends = w->rise[last] < fmin(2 * w->rise[last - 1], -limits.rounding);
+    const bool has_effect = descends || -limits.slope * STEP_MAX > limits.margin;
+    const bool lasts = order.stage != P2PI_WALK_SECTION && step < (has_effect ? STEP_MAX : LEVEL_STEP_MAX);
+
+    return (
+        p2pi_walk_course){ .course = lasts ? P2PI_WALK_LASTS : P2PI_WALK_RISES, .from = step, .descends = descends };
+}
+
 p2pi_walk_course
-p2pi_walk_course_of(const p2pi_walk_sums *self, p2pi_walk_order order, uint32_t walk, double level, double margin)
+p2pi_walk_course_of(const p2pi_walk_sums *self, p2pi_walk_order order, uint32_t walk, p2pi_walk_limits limits)
 {
     const p2pi_walk_rises *w = &self->of[walk];
     p2pi_walk_course c = { .course = P2PI_WALK_RISES };
     size_t j = 0;
 
-    for (; j < w->length && w->rise[j] <= level - c.gain && isfinite(w->rise[j]); j++)
+    for (; j < w->length && w->rise[j] <= limits.level - c.gain && isfinite(w->rise[j]); j++)
         if (-w->rise[j] > c.gain) {
             c.gain = -w->rise[j];
             c.to = p2pi_walk_step(order, j);
         }
-    if (c.gain > margin)
+    if (c.gain > limits.margin)
         c.course = P2PI_WALK_FALLS;
+    else if (j == p2pi_walk_steps(order.stage))
+        c = course_at_end(w, order, limits);
     else if (j > 0 && j < w->length &&
              is_abrupt(p2pi_walk_step(order, j - 1), p2pi_walk_step(order, j), w->rise[j - 1], w->rise[j]))
         c = (p2pi_walk_course){ .course = P2PI_WALK_BREAKS,
                                 .from = p2pi_walk_step(order, j - 1),
                                 .to = p2pi_walk_step(order, j) };
     return c;
+}
+
+p2pi_walk_order
+p2pi_walk_continuation(uint32_t directions, double step)
+{
+    p2pi_walk_order order = { .stage = P2PI_WALK_LADDER, .walk = directions, .from = step };
+
+    order.to = p2pi_walk_step(order, LADDER_STEPS - 1);
+    return order;
+}
+
+/* An offset makes the first step long beside the basin of a minimum. Test: test_a_walk_stays_in_a_narrow_basin. */
+p2pi_walk_order
+p2pi_walk_approach(uint32_t walk)
+{
+    return p2pi_walk_continuation(1U << walk / 2, FIRST_STEP / (GROWTH * GROWTH * GROWTH * GROWTH));
+}
+
+bool
+p2pi_walk_has_rim(const p2pi_walk_sums *self, uint32_t walk, double level)
+{
+    const p2pi_walk_rises *w = &self->of[walk];
+
+    for (size_t j = 0; j < w->length && w->rise[j] >= -level; j++)
+        if (w->rise[j] > level)
+            return true;
+    return false;
 }
 
 /* The first step is too short to show a low curvature, so the second decides. */
@@ -251,7 +313,7 @@ p2pi_walk_survey(const p2pi_walk_sums *self)
     const p2pi_walk_rises *w = &self->of[0];
     size_t last = 0;
 
-    while (last + 1 < MIN(w->length, NEAR_STEPS) && fabs(w->rise[last + 1]) <= SURVEY_SHARE * self->totals.size)
+    while (last + 1 < w->length && fabs(w->rise[last + 1]) <= SURVEY_SHARE * self->totals.size)
         last++;
     const double to = p2pi_walk_step((p2pi_walk_order){ 0 }, last);
 

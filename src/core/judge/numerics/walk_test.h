@@ -8,6 +8,9 @@
  * happens to clear its rim. Each site evaluates many walks at once, and the sums take one wave. Without an objective, a site
  * substitutes g(y)'(y - x) for the rise f(y) - f(x), which for a convex f is an upper bound.
  *
+ * A site cannot tell alone whether the sum is still level, and its function may be slow far from x. Its walks therefore
+ * end at 8 times the size of x, and the root orders more steps only where the sum asks for them.
+ *
  * Everything that defines a walk is the same at all sites. Steps are relative to the size of x, or of one entry.
  */
 #ifndef P2PI_WALK_TEST_H
@@ -18,19 +21,20 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/** The most steps of a walk and of a section, and the points of the *cloud* near x that shows the noise of f. */
-enum { P2PI_WALK_STEPS = 20, P2PI_SECTION_STEPS = 16, P2PI_CLOUD_POINTS = 3 };
+/** The steps of a fan and of a section, and the points of the *cloud* near x that shows the noise of f. */
+enum { P2PI_WALK_STEPS = 6, P2PI_SECTION_STEPS = 16, P2PI_CLOUD_POINTS = 3 };
 
 typedef enum {
     P2PI_NO_WALK,
     P2PI_WALK_SCREEN, /* two random directions, which reveal a gradient that contradicts the objective */
     P2PI_WALK_FAN,    /* more of them, and the flattest axes */
+    P2PI_WALK_LADDER, /* some of its directions again, with shorter or longer steps */
     P2PI_WALK_SECTION /* a part of one walk of the fan, in fine steps */
 } p2pi_walk_stage;
 
 typedef struct {
     uint32_t stage;  /* a p2pi_walk_stage */
-    uint32_t walk;   /* of a section */
+    uint32_t walk;   /* of a section. A ladder has bit j for direction j */
     double from, to; /* its first and last step */
 } p2pi_walk_order;
 
@@ -44,7 +48,7 @@ typedef struct {
 /** A walk has the steps that all sites have taken. Walk 2 j follows direction j, and walk 2 j + 1 its opposite. */
 typedef struct {
     uint64_t length;
-    double rise[P2PI_WALK_STEPS];
+    double rise[P2PI_SECTION_STEPS];
 } p2pi_walk_rises;
 
 /** The sums over the sites. They contain no pointers. */
@@ -62,7 +66,8 @@ size_t p2pi_walk_random_directions(size_t dim);
 size_t p2pi_walk_axes(size_t dim);
 /** Returns the number of walks of an order. */
 uint32_t p2pi_walk_count(p2pi_walk_stage stage, size_t dim);
-/** Returns the length of step j. */
+/** Returns the number of steps of each walk, and the length of step j. */
+size_t p2pi_walk_steps(p2pi_walk_stage stage);
 double p2pi_walk_step(p2pi_walk_order order, size_t j);
 
 /* ---- the sums */
@@ -83,14 +88,18 @@ bool p2pi_walk_sums_add(p2pi_walk_sums *self, const uint8_t *bytes, size_t len);
 
 typedef struct {
     enum {
-        P2PI_WALK_RISES, /* or stays level to its end */
+        P2PI_WALK_RISES, /* or stays level for so long that it has no effect */
+        P2PI_WALK_LASTS, /* f is level up to the last step `from`, and the walk should continue */
         P2PI_WALK_FALLS, /* `to` is a witness */
         P2PI_WALK_BREAKS /* f is level up to `from` and then rises abruptly, so a dip may lie before `to` */
     } course;
     double from, to;
-    double gain; /* f(x) - f at the witness */
+    double gain;   /* f(x) - f at the witness */
+    bool descends; /* f is falling at the last step, although by less than the margin */
 } p2pi_walk_course;
 
+/** Returns a change of the sum of f that the precision alone cannot explain. */
+double p2pi_walk_rounding(const p2pi_walk_sums *self, p2p_dtype type);
 /** Returns a change of the sum of f that its noise and its rounding errors near x cannot explain. */
 double p2pi_walk_noise(const p2pi_walk_sums *self, p2p_dtype type);
 /**
@@ -102,8 +111,19 @@ double p2pi_walk_quantum(const p2pi_walk_sums *self, p2p_dtype type);
 double p2pi_walk_margin(const p2pi_walk_sums *self, const p2p_problem *problem, double tolerance, double size);
 /** Returns the greatest rise of the sum of f that a walk takes for level ground. */
 double p2pi_walk_level(const p2pi_walk_sums *self, p2p_dtype type);
-p2pi_walk_course p2pi_walk_course_of(const p2pi_walk_sums *self, p2pi_walk_order order, uint32_t walk, double level,
-                                     double margin);
+
+typedef struct {
+    double rounding, level, margin; /* from the functions above */
+    double slope;                   /* of the sum of f along the walk, per unit step; 0: unknown */
+} p2pi_walk_limits;
+
+p2pi_walk_course p2pi_walk_course_of(const p2pi_walk_sums *self, p2pi_walk_order order, uint32_t walk,
+                                     p2pi_walk_limits limits);
+/** Returns the order that continues the walks of these directions from this step. */
+p2pi_walk_order p2pi_walk_continuation(uint32_t directions, double step);
+/** Returns the order that looks for a rim below the first step of a walk. From its sums, get whether there is one. */
+p2pi_walk_order p2pi_walk_approach(uint32_t walk);
+bool p2pi_walk_has_rim(const p2pi_walk_sums *self, uint32_t walk, double level);
 /** Returns the lower walk of the random direction with the least curvature. */
 uint32_t p2pi_walk_flattest(const p2pi_walk_sums *self, size_t dim);
 /** Returns the second derivative of the sum of f along the direction of a walk, or infinity. It needs an objective. */

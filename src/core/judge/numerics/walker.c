@@ -19,8 +19,6 @@ enum { STEPS_WITHOUT_SLOPES = 2 };
 static const double CLOUD_SPACING = 0x1p-22;
 /* This direction of every screen and fan is for the stuck entries, if there are any. */
 enum { STUCK_DIRECTION = 1 };
-/* Sites that must stay in step cannot end a walk on their own, and take this many steps. */
-enum { STEPS_IN_STEP = 6 };
 /* A site ends a walk once the curvature has raised its own f by this share, so that it stays near x if it can. */
 static const double REACH_SHARE = 1e-2;
 /* Rounding errors of a rise, as a multiple of the machine epsilon. */
@@ -71,6 +69,15 @@ has_stuck_entry(const p2pi_walk_ground *ground)
 {
     for (size_t k = 0; k < ground->x.dim; k++)
         if (is_stuck(ground, k))
+            return true;
+    return false;
+}
+
+static bool
+has_free_zero(const p2pi_walk_ground *ground)
+{
+    for (size_t k = 0; k < ground->x.dim; k++)
+        if (p2p_vec_get(ground->x, k) == 0 && !is_held(ground, k))
             return true;
     return false;
 }
@@ -154,6 +161,23 @@ p2pi_walker_place_start(p2pi_walker *self)
     project(self);
 }
 
+static double
+slope_to_point(const p2pi_walker *self, p2p_view g)
+{
+    double slope = 0;
+
+    for (size_t k = 0; k < g.dim; k++)
+        slope += p2p_vec_get(g, k) * (p2p_vec_get(p2p_view_of(self->point), k) - p2p_vec_get(self->ground.x, k));
+    return slope;
+}
+
+double
+p2pi_walker_slope(p2pi_walker *self, uint32_t walk, p2p_view g)
+{
+    p2pi_walker_place(self, walk, 1);
+    return slope_to_point(self, g);
+}
+
 /* ---- the points of an order */
 
 enum { AT_START = P2PI_CLOUD_POINTS, FIRST_STEP_INDEX };
@@ -211,6 +235,19 @@ regulariser_at(p2pi_walker *self, p2p_view y)
     return p2p_problem_regulariser(problem, y, &psi) == P2P_OK ? problem->weight * psi : NAN;
 }
 
+/* A gradient cannot contradict itself, but without a Hessian, only a walk finds a saddle point among entries at 0. */
+static bool
+takes_direction(const p2pi_walker *self, size_t j)
+{
+    const p2pi_walk_ground *ground = &self->ground;
+
+    if (self->order.stage == P2PI_WALK_LADDER)
+        return (self->order.walk >> j & 1) != 0;
+    if (self->order.stage != P2PI_WALK_SCREEN || !isnan(self->value) || ground->is_in_step)
+        return true;
+    return j == STUCK_DIRECTION && ground->shape == NULL && has_free_zero(ground);
+}
+
 void
 p2pi_walker_begin(p2pi_walker *self, double value)
 {
@@ -227,9 +264,9 @@ p2pi_walker_begin(p2pi_walker *self, double value)
     self->sums->totals.slopes += !has_value;
     p2pi_walk_sums_join_start(
         self->sums, p2pi_crc32(0, ground->start.data, ground->start.dim * p2p_dtype_size(ground->start.type)) | 1);
-    if (has_value || self->order.stage != P2PI_WALK_SCREEN || ground->is_in_step)
+    if (self->order.stage != P2PI_WALK_SCREEN || takes_direction(self, STUCK_DIRECTION))
         return;
-    for (size_t w = 0; w < self->sums->count; w++) /* a gradient cannot contradict itself */
+    for (size_t w = 0; w < self->sums->count; w++)
         self->sums->of[w].length = 0;
     self->index = FIRST_STEP_INDEX + self->sums->count * P2PI_WALK_STEPS;
 }
@@ -298,7 +335,7 @@ place_step(p2pi_walker *self)
 
     if (j == 0)
         self->has_ended[w % 2] = false;
-    if (self->has_ended[w % 2] || (self->ground.is_in_step && !is_section(self) && j >= STEPS_IN_STEP)) {
+    if (self->has_ended[w % 2] || j >= p2pi_walk_steps(self->order.stage) || !takes_direction(self, w / 2)) {
         shorten_walk(self, w, j);
         return false;
     }
@@ -326,7 +363,7 @@ is_too_near_for_slopes(const p2pi_walker *self)
 {
     if (!isnan(self->value) || is_section(self) || self->index == AT_START)
         return false;
-    return self->index < AT_START || step_at(self) < STEPS_WITHOUT_SLOPES;
+    return self->index < AT_START || (self->order.stage != P2PI_WALK_LADDER && step_at(self) < STEPS_WITHOUT_SLOPES);
 }
 
 bool
@@ -350,10 +387,8 @@ p2pi_walker_take(p2pi_walker *self, double value, p2p_view g)
 {
     const p2p_view y = p2p_view_of(self->point);
     const double psi = regulariser_at(self, y);
-    double rise = isnan(self->value) ? psi - self->psi : value + psi - self->value;
+    const double rise = isnan(self->value) ? slope_to_point(self, g) + psi - self->psi : value + psi - self->value;
 
-    for (size_t k = 0; isnan(self->value) && k < y.dim; k++)
-        rise += p2p_vec_get(g, k) * (p2p_vec_get(y, k) - p2p_vec_get(self->ground.x, k));
     add_rise(self, isfinite(rise) && !isnan(self->psi) ? rise : NAN);
 }
 

@@ -41,5 +41,7 @@ void p2pi_walker_call(p2pi_walker *self);
 /** Set self->point to a step of a walk, or to the feasible point that is nearest to x_0. */
 void p2pi_walker_place(p2pi_walker *self, uint32_t walk, double step);
 void p2pi_walker_place_start(p2pi_walker *self);
+/** Returns g'(y - x) for the point y at step 1 of a walk, to which it sets self->point. */
+double p2pi_walker_slope(p2pi_walker *self, uint32_t walk, p2p_view g);
 
 #endif

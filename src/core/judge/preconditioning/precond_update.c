@@ -316,6 +316,8 @@ needs_matrix(const p2pi_judge *self, p2pi_demand demand, const p2pi_newton_resul
         return false;
     if (e->kind == P2PI_IS_STATIONARY && !is_cheap && !p2pi_check_has_earned_matrix(self))
         return false;
+    if (self->stationarity.has_valley && is_cheap && self->type == P2P_F64) /* floats would not resolve it */
+        return true;
     if (e->kind != P2PI_UNSOLVED && self->s->attempts.has_restart)
         return e->kind != P2PI_IS_MINIMUM;
     if (e->kind == P2PI_IS_STATIONARY)

@@ -137,6 +137,7 @@ struct p2pi_judge {
     struct {
         p2pi_stationarity_test *test; /* prepared with the estimate of a check; NULL: none is needed */
         bool has_failed;              /* the point is the better one that a test has found (stationary_points.h) */
+        bool has_valley;              /* some test has found an error that the gradient had hidden */
     } stationarity;
     bool is_after_leg;    /* a leg of a descent attempt */
     bool is_witness;      /* the walk test */

@@ -71,12 +71,14 @@ displace(p2pi_return_test *self)
         return false;
     const double response = distance(self);
 
+    for (size_t k = 0; k < dim_of(self); k++)
+        self->flat[k] = attempt->y[k] - self->x[k];
     if (!(response > 0 && response / AMPLIFICATION < REMAINDER_MAX * DISPLACEMENT_MAX * self->size))
         return false;
     self->displacement = self->size * p2pi_clip(response / self->size, sqrt(attempt->precision), DISPLACEMENT_MAX);
     for (size_t k = 0; k < dim_of(self); k++) {
         const p2pi_limits limits = p2pi_limits_of(attempt->jacobian->problem, k);
-        const double flat = attempt->y[k] - self->x[k];
+        const double flat = self->flat[k];
         const double move = flat / response + (is_free(self, k) ? attempt->t[k] * p2pi_direction_entry(k, 2) : 0);
 
         self->blur[k] = fabs(flat) / AMPLIFICATION;
@@ -89,13 +91,14 @@ p2pi_return_test *
 p2pi_return_test_new(p2pi_josephy_newton *attempt)
 {
     const size_t dim = attempt->jacobian->problem->dim;
-    p2pi_return_test *self = calloc(1, sizeof *self + 2 * dim * sizeof(double));
+    p2pi_return_test *self = calloc(1, sizeof *self + 3 * dim * sizeof(double));
 
     if (self == NULL)
         return NULL;
     self->attempt = attempt;
     self->error = NAN;
     self->blur = self->x + dim;
+    self->flat = self->blur + dim;
     memcpy(self->x, attempt->y, dim * sizeof *self->x);
     for (size_t k = 0; k < dim; k++)
         self->size = fmax(self->size, is_free(self, k) ? fabs(self->x[k]) / attempt->t[k] : 0);

@@ -20,6 +20,7 @@ typedef struct {
     double displacement; /* in the same norm */
     unsigned steps;
     double *blur;
+    double *flat; /* the response to a random force, in which the flattest directions prevail; zeros: none */
     double x[];
 } p2pi_return_test;
 

@@ -1,0 +1,344 @@
+/*
+ * Finds the floor of a valley, and follows its slope (valley_search.h). All lengths are |. / t|, so that the usual
+ * curvature is about 1. The *span* is the size of x without an offset.
+ */
+#include "core/preconditioner/optimality/valley_search.h"
+
+#include "core/base/numeric/double_vectors.h"
+
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* ---- constants, chosen empirically */
+
+/* H u is measured again once |H u| / |u| has fallen to this share. */
+static const double REMEASURED_SHARE = 0.03;
+/* A direction has about 1 / sqrt(dim) of a random displacement, and once in a hundred times less than this share of that. */
+static const double RETURNED_SHARE = 0.01;
+/* The probes of the way back begin at the measured point, and have this share of its displacement. */
+static const double PROBE_SHARE = 0.125;
+/* The slope is averaged over so many points, which lie within this share of the span. */
+enum { SAMPLES = 8 };
+static const double CLOUD_SHARE = 1e-3;
+/* One slope counts above this multiple of its noise. Their mean needs half of that, which rounded data stay below. */
+enum { NOISE_MARGIN = 3 };
+/* A slope without a minimum needs more, because it ends the run. Test: test_a_solved_problem_gets_no_expensive_hessian. */
+enum { RAY_MARGIN = 10 };
+/* Each stride is this many times as long as the previous one, up to so many spans. */
+enum { GROWTH = 8, SPANS_MAX = 16 };
+/* Rounding errors of f, as a multiple of the machine epsilon. */
+enum { VALUE_ROUNDINGS = 16 };
+
+enum { VECTORS = 9 };
+
+struct p2pi_valley_search {
+    const p2pi_step_space *space;
+    p2pi_valley_demand demand;
+    enum { DISPLACING, RETURNING, SAMPLING, STRIDING } stage;
+    double epsilon, size, span;
+    double length;   /* of a measured displacement */
+    double kept;     /* the share of the displacement that u had when it was last measured */
+    double measured; /* its curvature then */
+    double residual; /* and |H u| / |u| */
+    double least;    /* the curvature along `floor` */
+    unsigned samples;
+    double slopes[SAMPLES];
+    double slope, noise; /* their mean, and the noise of one */
+    double stride;
+    double reached, reached_slope; /* the longest stride with a clear slope */
+    bool has_faded;                /* some stride has had less than half of the slope at x */
+    p2pi_valley_finding finding;
+    double *g;              /* at x */
+    double *u, *product;    /* the displacement, and H u */
+    double *base, *at_base; /* x + u when it was last measured, and the gradient there */
+    double *direction;      /* of the next probe */
+    double *move, *change;  /* from x or the base to the probe, and of the gradient */
+    double *floor;          /* the flattest u so far, of length 1 */
+    double memory[];
+};
+
+static double
+length_of(const p2pi_valley_search *self, const double *v)
+{
+    return p2pi_step_distance(self->space, v, NULL);
+}
+
+p2p_status
+p2pi_valley_search_new(const p2pi_step_space *space, p2pi_valley_demand demand, p2pi_valley_search **out)
+{
+    const size_t dim = space->dim;
+    p2pi_valley_search *self = calloc(1, sizeof *self + VECTORS * dim * sizeof(double));
+
+    *out = NULL;
+    if (self == NULL)
+        return p2p_fail(P2P_ENOMEM, "no memory to test a stationary point of %zu parameters", dim);
+    *self =
+        (p2pi_valley_search){ .space = space, .demand = demand, .kept = 1, .measured = INFINITY, .least = INFINITY };
+    double **const vectors[VECTORS] = { &self->g,      &self->u,     &self->product, &self->direction, &self->move,
+                                        &self->change, &self->floor, &self->base,    &self->at_base };
+
+    for (size_t i = 0; i < VECTORS; i++)
+        *vectors[i] = self->memory + i * dim;
+    if (demand.start.dim > 0)
+        p2p_vec_convert(vec(dim, self->u), demand.start);
+    self->epsilon = p2p_dtype_epsilon(space->problem->type);
+    self->size = length_of(self, space->precond.origin);
+    self->span = fmax(p2pi_step_distance(space, space->precond.origin, self->u), sqrt(self->epsilon) * self->size);
+    self->length = sqrt(sqrt(self->epsilon)) * self->span; /* between the noise and the change of the Hessian */
+    p2pi_step_gradient(space, view(dim, space->precond.gradient), self->g);
+    p2pi_step_at_random(space, demand.start, demand.number, self->direction);
+    for (size_t k = 0; demand.flat != NULL && k < dim; k++)
+        self->direction[k] = self->direction[k] != 0 ? demand.flat[k] : 0;
+    if (isnormal(self->length / length_of(self, self->direction)))
+        *out = self;
+    else
+        free(self);
+    return P2P_OK;
+}
+
+/* The samples are symmetric, so that the curvature cancels in their mean. */
+static double
+place_of_sample(const p2pi_valley_search *self, unsigned i)
+{
+    return CLOUD_SHARE * self->span * (2.0 * i / (SAMPLES - 1) - 1);
+}
+
+void
+p2pi_valley_search_probe(p2pi_valley_search *self, p2p_vec out)
+{
+    const double *x = self->space->precond.origin;
+
+    if (self->stage >= SAMPLING) {
+        const double step = self->stage == SAMPLING ? place_of_sample(self, self->samples) : self->stride;
+
+        p2pi_step_place(self->space, x, step, self->floor, out, self->move);
+        return;
+    }
+    const double share = self->length / length_of(self, self->direction);
+
+    if (self->stage == RETURNING) {
+        p2pi_step_place(self->space, self->base, PROBE_SHARE * share, self->direction, out, self->move);
+        return;
+    }
+    p2pi_step_place(self->space, x, share, self->direction, out, self->move);
+    p2p_vec_convert(vec(self->space->dim, self->base), p2p_view_of(out));
+}
+
+/* ---- the floor */
+
+static double
+allowed_step(const p2pi_valley_search *self)
+{
+    return self->demand.allowed * self->span;
+}
+
+static double
+length_of_gradient(const p2pi_valley_search *self, const double *g)
+{
+    double squares = 0;
+
+    for (size_t k = 0; k < self->space->dim; k++)
+        squares += pow(p2pi_scale_value(self->space->precond.scales[k]) * g[k], 2);
+    return sqrt(squares);
+}
+
+/* The error along the floor is at most the residual and its noise, divided by the curvature. */
+bool
+p2pi_valley_search_is_suspect(const p2pi_valley_search *self)
+{
+    return self->least * allowed_step(self) <= length_of_gradient(self, self->g) + self->epsilon * self->size;
+}
+
+static p2pi_step_state
+end_return(p2pi_valley_search *self)
+{
+    self->stage = SAMPLING;
+    return p2pi_valley_search_is_suspect(self) ? P2PI_STEP_NEEDS_PROBE : P2PI_STEP_IS_SHORT;
+}
+
+/* Make the move the displacement. */
+static void
+begin_return(p2pi_valley_search *self)
+{
+    const size_t dim = self->space->dim;
+
+    memcpy(self->at_base, self->change, dim * sizeof *self->u);
+    memcpy(self->u, self->move, dim * sizeof *self->u);
+    p2p_vec_sub(vec(dim, self->product), view(dim, self->change), view(dim, self->g));
+    p2pi_step_descent(self->space, self->product, self->direction);
+}
+
+/* One step of conjugate gradients. Returns false if the curvature along the move is not positive. */
+static bool
+minimise_along_move(p2pi_valley_search *self)
+{
+    const size_t dim = self->space->dim;
+
+    p2p_vec_axpy(vec(dim, self->change), -1, view(dim, self->at_base));
+    const double bend = dot(dim, self->move, self->change);
+
+    if (!(bend > 0))
+        return false;
+    const double share = -dot(dim, self->product, self->move) / bend;
+
+    p2p_vec_axpy(vec(dim, self->u), share, view(dim, self->move));
+    p2p_vec_axpy(vec(dim, self->product), share, view(dim, self->change));
+    p2pi_step_descent(self->space, self->product, self->direction);
+    p2p_vec_axpy(vec(dim, self->direction), -dot(dim, self->direction, self->change) / bend, view(dim, self->move));
+    return true;
+}
+
+static p2pi_step_state
+measure(p2pi_valley_search *self, const double *displacement)
+{
+    memcpy(self->direction, displacement, self->space->dim * sizeof *self->u);
+    self->stage = DISPLACING;
+    return P2PI_STEP_NEEDS_PROBE;
+}
+
+/*
+ * The errors of the probes add up in H u, while u shrinks. Before they could explain its curvature, u is therefore
+ * lengthened and measured again, which also follows the kinks of a Hessian (seed 570897).
+ * It lies on the floor once that curvature is lost in rounding, or has stopped falling.
+ */
+static p2pi_step_state
+take_probe(p2pi_valley_search *self, bool hurries)
+{
+    const size_t dim = self->space->dim;
+    const bool is_measured = self->stage == DISPLACING;
+
+    if (is_measured)
+        begin_return(self);
+    else if (!minimise_along_move(self)) /* the move is itself flat, or leads off a saddle point */
+        return measure(self, self->move);
+    const double length = length_of(self, self->u), kept = self->kept * length / self->length;
+    const double curvature = dot(dim, self->u, self->product) / (length * length);
+    const double residual = length_of_gradient(self, self->product) / length;
+    const bool is_floor = is_measured && !(curvature > self->epsilon && curvature < self->measured / 2);
+
+    self->stage = RETURNING;
+    if (is_measured) {
+        self->measured = curvature;
+        self->residual = residual;
+    }
+    if (is_measured || curvature < self->least) {
+        self->least = curvature;
+        p2p_vec_combine(vec(dim, self->floor), 1 / length, view(dim, self->u), 0, view(dim, self->u));
+    }
+    if (is_floor || hurries || !(kept > RETURNED_SHARE / sqrt((double)dim)))
+        return end_return(self);
+    if (residual > REMEASURED_SHARE * self->residual)
+        return isnormal(length_of(self, self->direction)) ? P2PI_STEP_NEEDS_PROBE : end_return(self);
+    self->kept = kept;
+    return measure(self, self->u);
+}
+
+/* ---- the slope */
+
+/* The noise is the scatter around a straight line. Samples that agree exactly still have the errors of x. */
+static void
+average_samples(p2pi_valley_search *self)
+{
+    double bend = 0, squares = 0, scatter = 0;
+
+    for (unsigned i = 0; i < SAMPLES; i++) {
+        self->slope += self->slopes[i] / SAMPLES;
+        bend += self->slopes[i] * place_of_sample(self, i);
+        squares += pow(place_of_sample(self, i), 2);
+    }
+    for (unsigned i = 0; i < SAMPLES; i++)
+        scatter += pow(self->slopes[i] - self->slope - bend / squares * place_of_sample(self, i), 2) / (SAMPLES - 2);
+    self->noise = fmax(sqrt(scatter), self->epsilon * self->span / sqrt((double)self->space->dim) / NOISE_MARGIN);
+}
+
+static p2pi_step_state
+take_sample(p2pi_valley_search *self, double slope)
+{
+    self->slopes[self->samples++] = slope;
+    if (self->samples < SAMPLES)
+        return P2PI_STEP_NEEDS_PROBE;
+    average_samples(self);
+    if (self->slope > 0)
+        p2p_vec_scale(vec(self->space->dim, self->floor), -1);
+    self->slope = self->reached_slope = -fabs(self->slope);
+    self->stage = STRIDING;
+    self->stride = allowed_step(self);
+    return P2PI_STEP_NEEDS_PROBE;
+}
+
+static p2pi_step_state
+settle_at(p2pi_valley_search *self, double stride, p2pi_step_state state)
+{
+    const p2p_vec point = vec(self->space->dim, self->u);
+
+    if (!(stride > allowed_step(self) && -self->reached_slope * stride > self->demand.gain_min))
+        return P2PI_STEP_IS_SHORT;
+    p2pi_step_place(self->space, self->space->precond.origin, stride, self->floor, point, self->move);
+    self->finding.point = p2p_view_of(point);
+    self->finding.slope = -self->slope;
+    return state;
+}
+
+/* Finite differences have a biased slope, which the objective does not confirm. */
+static bool
+is_contradicted(const p2pi_valley_search *self, double slope, double value)
+{
+    const double rounding = VALUE_ROUNDINGS * self->epsilon * fabs(self->demand.value);
+
+    return slope < 0 && value - self->demand.value > fmax(self->slope, slope) * self->stride / 2 + rounding;
+}
+
+/*
+ * A slope that fades without changing its sign belongs to an infimum, as with separable data, and is no error. One that
+ * is lost in the noise at x may still appear beside a saddle point.
+ */
+static p2pi_step_state
+take_stride(p2pi_valley_search *self, double slope, double value)
+{
+    const double margin = NOISE_MARGIN * self->noise * (1 + self->stride / self->size);
+    const bool has_slope = self->reached_slope < -NOISE_MARGIN * self->noise / 2;
+
+    if (is_contradicted(self, slope, value) || !(has_slope || slope < -margin))
+        return P2PI_STEP_IS_SHORT;
+    if (slope > margin) {
+        const double curvature = (slope - self->reached_slope) / (self->stride - self->reached);
+
+        self->finding.is_blurred = self->demand.gain_min == 0 && self->noise > curvature * allowed_step(self);
+        return settle_at(self, self->reached - self->reached_slope / curvature, P2PI_STEP_IS_LONG);
+    }
+    self->has_faded |= slope > self->slope / 2 + margin;
+    if (self->stride >= SPANS_MAX * self->span) {
+        const bool persists = !self->has_faded && self->reached_slope < -RAY_MARGIN * self->noise;
+
+        return persists ? settle_at(self, self->stride, P2PI_STEP_IS_ENDLESS) : P2PI_STEP_IS_SHORT;
+    }
+    if (slope < -margin) {
+        self->reached = self->stride;
+        self->reached_slope = slope;
+    }
+    self->stride *= GROWTH;
+    return P2PI_STEP_NEEDS_PROBE;
+}
+
+/* A point outside the domain of f ends the search. */
+p2pi_step_state
+p2pi_valley_search_take(p2pi_valley_search *self, p2p_view g, double value, bool hurries)
+{
+    const size_t dim = self->space->dim;
+
+    if (p2p_vec_first_nonfinite(g) < dim)
+        return P2PI_STEP_IS_SHORT;
+    p2pi_step_gradient(self->space, g, self->change);
+    if (self->stage < SAMPLING)
+        return take_probe(self, hurries);
+    const double slope = dot(dim, self->floor, self->change);
+
+    return self->stage == SAMPLING ? take_sample(self, slope) : take_stride(self, slope, value);
+}
+
+p2pi_valley_finding
+p2pi_valley_search_finding(const p2pi_valley_search *self)
+{
+    return self->finding;
+}

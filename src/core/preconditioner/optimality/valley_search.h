@@ -1,0 +1,47 @@
+/*
+ * Looks for an error along a direction that is too flat to show in the gradient. Its slope can be smaller than the
+ * rest of the residual or than the noise of all entries together, so that no step from the gradient finds it.
+ *
+ * 1. The point x is displaced at random, and conjugate gradients bring it back. Without a flat direction, it returns.
+ *    Otherwise the remaining displacement u lies along the floor of a valley.
+ * 2. The slope along u is averaged over several points near x. It has only the noise of that one direction.
+ * 3. Growing strides follow the slope until its sign changes. If that is far from x, the point has failed.
+ *
+ * Each product with the Hessian takes one summed gradient, so the search needs no matrix and no objective.
+ * Tests: seeds 570527 and 570771, and those from 6000000, of tests/campaigns/transformed_problems.py.
+ */
+#ifndef P2PI_VALLEY_SEARCH_H
+#define P2PI_VALLEY_SEARCH_H
+
+#include "core/preconditioner/optimality/stationarity_test.h"
+
+typedef struct p2pi_valley_search p2pi_valley_search;
+
+typedef struct {
+    p2p_view start;     /* x_0; empty: 0 */
+    const double *flat; /* a direction that is known to be flat, or NULL */
+    size_t number;      /* selects the random displacement */
+    double allowed;     /* the largest relative error of x that passes */
+    double value;       /* the mean f at x, or NaN */
+    double gain_min;    /* a smaller fall of it does not count */
+} p2pi_valley_demand;
+
+/** Borrows the space. Sets *out to NULL if nothing can move, and otherwise the caller frees it. P2P_ENOMEM. */
+p2p_status p2pi_valley_search_new(const p2pi_step_space *space, p2pi_valley_demand demand, p2pi_valley_search **out);
+/** Get the point at which the search needs the next gradient. */
+void p2pi_valley_search_probe(p2pi_valley_search *self, p2p_vec out);
+/** Take the mean gradient and the mean f there, which need not be finite. `hurries`: use the best u so far. */
+p2pi_step_state p2pi_valley_search_take(p2pi_valley_search *self, p2p_view g, double value, bool hurries);
+/** Returns true if it has met a direction that is flat enough to hide an error. */
+bool p2pi_valley_search_is_suspect(const p2pi_valley_search *self);
+
+typedef struct {
+    p2p_view point;  /* a better one than x */
+    double slope;    /* at x, in the scaled variables */
+    bool is_blurred; /* the noise of the slope leaves more than the allowed error */
+} p2pi_valley_finding;
+
+/** After P2PI_STEP_IS_LONG or P2PI_STEP_IS_ENDLESS. */
+p2pi_valley_finding p2pi_valley_search_finding(const p2pi_valley_search *self);
+
+#endif
