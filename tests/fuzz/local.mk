@@ -25,6 +25,7 @@ fuzz_programs = \
 	fuzz_swarm \
 	fuzz_ticket \
 	fuzz_trip \
+	fuzz_walk \
 	fuzz_wire \
 	fuzz_zmtp
 fuzz_cppflags = $(AM_CPPFLAGS) -I$(top_srcdir)/tests/fuzz
@@ -137,6 +138,11 @@ fuzz_trip_SOURCES = %D%/fuzz_trip.c tests/unit/node/replica_pool.c tests/unit/no
 fuzz_trip_CPPFLAGS = $(fuzz_cppflags) -I$(top_srcdir)/tests/unit/node -DFUZZ_CORPUS=\"trip\"
 fuzz_trip_LDFLAGS = $(fuzz_ldflags)
 fuzz_trip_LDADD = $(internal_ldadd)
+
+fuzz_walk_SOURCES = %D%/fuzz_walk.c $(fuzz_driver)
+fuzz_walk_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"walk\"
+fuzz_walk_LDFLAGS = $(fuzz_ldflags)
+fuzz_walk_LDADD = $(internal_ldadd)
 
 fuzz_model_SOURCES = %D%/fuzz_model.c $(fuzz_driver)
 fuzz_model_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"model\"
