@@ -11,11 +11,11 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "+qik[HiEO4v/a7-XemQIiknRfy@E$8){Kj0T!RB6"
-    signing-key: "+1Be/3+%E@3k68[Dq>v>/TtpLT[=2URNeZMFd&k="
+    key: "gGwjLN=Pt0pX%gUm4eh=B4QC#Sk2]XBW%#.nNlpO"
+    signing-key: "{$+/-D>irJUGarQ>d6(WiwC]m=a-vyZvlU2^cDj{"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "P^(XSV={:hUS3BUcAA4J8eR}#akz<!dO?]y]%-#%"
-    signing-key: "8k5c]&ff4wI-WECulnXvJnf>GZI1dD/zq]cF>Br/"
+    key: ":&tw#ag^3q21%oqNkXV*K@NP@<r{(1bUr5&j(XL0"
+    signing-key: "@pvGC{fW4&6UCYQ4zLg#(%</PC]J{dB1eGE&}dsV"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "18Lu-ovx.G-O<Sj<2w/<(R-BzaxMSvK&uvU38J%*"
-    signing-key: "Cg%zhj@c>o*^@al.iq[w}2-.iH-H#P:1/Tp*U>kR"
+    key: "+<AoeWQb7kUHXB-LbXU3O]6Uj{yg7+VM/{!KTnE@"
+    signing-key: "WvD{q87Gh:bWIDBWh=rg[kt++OLlQj%1UPcCd.:P"

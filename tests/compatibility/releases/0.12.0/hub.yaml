@@ -13,8 +13,8 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: ">pPzkU2)u&Q*cdI5EfN/OY#9z(RtF$vgc!B.>=96"
-    signing-key: ">.4nLTlHGK=F<ivYkT[p/+Lfd&#kH0GR2b4XZxwU"
+    key: "ajlq5fS$C{GA+DMh$Q5d(cD/}.S(9/IPkIBXCe8*"
+    signing-key: "mbQf2i=H=?}arbT):c!a)<M8{F-*Uv3)#TroB?]^"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "@!QJDm^lwW3B2#mh}iIU6^]jyikZ^.uNt=h{geza"
-    signing-key: "ZFWD#@^&TAi3mTz>g<MUk7AXRzpnY$.7gwcSB-z["
+    key: "vz>t$]gO[J@J3Xvr*qc2O2KQd83[r^Z@-!-fjIZv"
+    signing-key: "v.017HZ%F@NZ0tf7]O%Gqj--r92^A6rpRTb&JwP!"

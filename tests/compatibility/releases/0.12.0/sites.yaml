@@ -19,11 +19,11 @@ columns: |2
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "F+m(13hC$3y5U4Ks+(S8WrEi7d$m<VY9fLRMt&76"
-    signing-key: "atn}7uryr/@R3*KCA<eI54Cx-W@Gd3?KYw+B@{&r"
+    key: "xl8o[(V1RK[lsCI0PLOLSj9m{dq%w&&f]$k>)Pa8"
+    signing-key: "z&BELFg9b$v@[+apYGceEw}pH7U?8^pm}J}nQ6f/"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "tgxtRtERxoS3WmZXDDn88tl6I:p[fe*^pqdHh3P+"
-    signing-key: "H]bXkJTu+qUwxlFiw@(H!<zFx1VQY$Q&:zH[@lAz"
+    key: "zj(<y)&O9B<zKVXm([1Fv9ts-u*D1:8^Bl0ppzhQ"
+    signing-key: "15}ts8KeejM6&j<cu?X+oZ&xg2?{?<w8cyEI1}]:"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "xX5Jvj7HRX]HAADJC-[}?K&&@<Xn{ZUHrWtrgp2["
-    signing-key: "G!P$]TolEGo5Tx=+[i#Sh-d.mE5&:N6K8XtFl(Na"
+    key: "{PtFxHuWoBL00a7TEy{I[oV@aUfmx5Ts9[CAyiqS"
+    signing-key: "-5^KRa+)9w.yvHcwolNb0!RY3oTJc4d$#4pKTZ29"

@@ -9,7 +9,7 @@ shard: "own"
 rounds: unlimited
 connect-timeout: 14 d
 max-nodes: 3
-admission-key: ":UA^P&3>U}bEGlV&X1i*^r>r(4w]n9a@l?It#[Eg 057c5de6d81c48160b39c6c7"
+admission-key: "biKzuMJ:<Dfh+kE@z2&5T{hB/O4tSbIZm4euP=(0 b3539b27053fdb693561eb4e"
 
 # The columns that each site's data set must contain.
 columns: |2
@@ -23,9 +23,9 @@ columns: |2
 nodes:
   - name: "a"
     endpoint: "tcp://127.253.0.1:5600"
-    key: "V3H1+/{YEG5bHpxP6XdY^vT1T(/3H(eIy}?WZ&5z"
-    signing-key: ":UA^P&3>U}bEGlV&X1i*^r>r(4w]n9a@l?It#[Eg"
+    key: "@^/YWqH^ZsG6nm+A>Eka]5TK%X/lc={nxZd]?2Nn"
+    signing-key: "biKzuMJ:<Dfh+kE@z2&5T{hB/O4tSbIZm4euP=(0"
   - name: "b"
     endpoint: "tcp://127.253.0.1:5601"
-    key: "2rfm](Z1rDXFOvaIV9%=a?z4RT6^CcICRYXDvz}{"
-    signing-key: "/ot]zx6D5lR5C(l+xa7*DG>8q1#R>KYXjR::cH@Z"
+    key: "yh$]&ikA6?iun8rF5+=6fp!3MQzMR:ne-yv=jAJj"
+    signing-key: "zR&{ro(.Q#^X79OFxr/]T:Pe{txRQMk4&@zPDfz!"

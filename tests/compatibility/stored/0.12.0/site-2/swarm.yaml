@@ -9,7 +9,7 @@ shard: "own"
 rounds: unlimited
 connect-timeout: 14 d
 max-nodes: 3
-admission-key: ":UA^P&3>U}bEGlV&X1i*^r>r(4w]n9a@l?It#[Eg 057c5de6d81c48160b39c6c7"
+admission-key: "biKzuMJ:<Dfh+kE@z2&5T{hB/O4tSbIZm4euP=(0 b3539b27053fdb693561eb4e"
 
 # The columns that each site's data set must contain.
 columns: |2
@@ -23,13 +23,13 @@ columns: |2
 nodes:
   - name: "a"
     endpoint: "tcp://127.253.0.1:5600"
-    key: "V3H1+/{YEG5bHpxP6XdY^vT1T(/3H(eIy}?WZ&5z"
-    signing-key: ":UA^P&3>U}bEGlV&X1i*^r>r(4w]n9a@l?It#[Eg"
+    key: "@^/YWqH^ZsG6nm+A>Eka]5TK%X/lc={nxZd]?2Nn"
+    signing-key: "biKzuMJ:<Dfh+kE@z2&5T{hB/O4tSbIZm4euP=(0"
   - name: "b"
     endpoint: "tcp://127.253.0.1:5601"
-    key: "2rfm](Z1rDXFOvaIV9%=a?z4RT6^CcICRYXDvz}{"
-    signing-key: "/ot]zx6D5lR5C(l+xa7*DG>8q1#R>KYXjR::cH@Z"
+    key: "yh$]&ikA6?iun8rF5+=6fp!3MQzMR:ne-yv=jAJj"
+    signing-key: "zR&{ro(.Q#^X79OFxr/]T:Pe{txRQMk4&@zPDfz!"
 
 # The signed peer records that filled or emptied seats. See p2popt-membership(7).
 cards: |
-  964df33f0004c6e0aa65d0c1deea29655904bb3cbbc9f71f92db7a9ba38cb6a416d28581c605706a0f2d2bff0cc2cb055d8788d924d92cce96aa6f950c249b00 2 1 DmusjG6l85t/T=bcb@{KQ*6Fm4ZrP.88VXHppF!> PqT[7*=ZgY}p[7Pu]Ht4Lc([sF5pAA-M[=osJ[ju tcp://127.253.0.1:5602 c
+  171bde1852748c72f5c023f4d21ba3ca165ee9ec64b2f853fb9aec58b246a3bfe3ef692b3d4b9636f0ef5fb8dca881dd8fe2f8c8049c9daa1d43640fc7b13d07 2 1 ZIDjNwrD%c)^mo-Px.hhutg48dXYV02X3?ObJmxm &>gRLsA#.b31$%=9BlBWpDMaEXyW[NfxggN4%<}/ tcp://127.253.0.1:5602 c
