@@ -85,6 +85,8 @@ REQUIRED += [FIRST_DECEPTIVE_SEED + k for k in (35, 44, 128)]
 SAMPLE += [FIRST_DECEPTIVE_SEED + k for k in (2, 3, 4, 6, 7)]
 # Only the search for a valley finds these errors: in floats, across a kink, and in a built-in problem.
 SAMPLE += [570771, 570883, 570897, 570527]
+# Without an objective, only the slopes show that the result is worse than the initial point.
+SAMPLE += [570053]
 # The same for a ray, a distant minimum and a saddle point. A level valley must pass.
 SAMPLE += [FIRST_FLAT_SEED + k for k in (37, 127)]
 REQUIRED += [FIRST_FLAT_SEED + k for k in (19, 61, 83, 178)]

@@ -17,6 +17,8 @@ static const double RETURN_SHARE = 0.5;
 enum { SECTIONS_MAX = 16, EDGE_SECTIONS = 2 };
 /* A direction is very flat if its curvature is below this share of that of the axes. */
 static const double FLAT_CURVATURE = 1e-3;
+/* Without an objective, a result may exceed the initial point only by the effect of this share of its allowed error, which an offset inflates. */
+static const double START_SHARE = 0.01;
 /* A repeated mean gradient may differ by this multiple of its errors, and by this share of itself. */
 enum { REPETITION_MARGIN = 16 };
 static const double REPETITION_SHARE = 1e-3;
@@ -35,6 +37,7 @@ typedef struct p2pi_walk_search {
     p2pi_walk_limits limits; /* for the sum of f */
     p2pi_walk_order survey;
     double valley_margin; /* without the allowance for the error of x, which an offset inflates */
+    double start_margin;  /* for `loss` */
     double loss;          /* the sum of f(x) - f(x_0) */
     unsigned sections;
     size_t count;
@@ -288,11 +291,28 @@ review_walks(p2pi_judge *self, p2pi_judgement *j)
         }
     if (directions != 0 && (next == w->count || w->walks[next].course.course != P2PI_WALK_FALLS))
         request(self, self->point, p2pi_walk_continuation(directions, step), j);
-    else if (w->loss > w->limits.margin || next < w->count || w->has_valley) {
+    else if (w->loss > w->start_margin || next < w->count || w->has_valley) {
         w->state = SURVEYING;
         request(self, self->point, w->survey, j);
     } else
         pass(self, j);
+}
+
+/*
+ * Without an objective, the slope at x_0 only bounds that rise from above. With the slope at x, which should vanish, the
+ * trapezoid rule estimates it. Test: seed 570053 of transformed_problems.py.
+ */
+static double
+rise_to_start(const p2pi_judge *self)
+{
+    const p2pi_walk_totals *totals = &self->walker->sums->totals;
+
+    if (totals->slopes == 0 || self->problem->domain.active || self->problem->user.prox != NULL)
+        return totals->start;
+    const double slope = p2pi_walker_slope_to_start(self->walker, p2p_view_of(self->walks->gradient));
+    const double estimate = (totals->start + self->s->evidence.weight * slope) / 2;
+
+    return estimate < totals->start ? estimate : totals->start;
 }
 
 static void
@@ -307,6 +327,10 @@ take_fan(p2pi_judge *self, p2pi_judgement *j)
     const double relative = limits_excess ? 0 : tolerance, absolute = limits_excess ? tolerance * weight : 0;
 
     w->limits.margin = p2pi_walk_margin(sums, self->problem, relative, size * sqrt(weight)) + absolute;
+    w->start_margin =
+        sums->totals.slopes > 0
+            ? p2pi_walk_margin(sums, self->problem, relative, START_SHARE * size * sqrt(weight)) + absolute
+            : w->limits.margin;
     w->valley_margin = p2pi_walk_margin(sums, self->problem, relative, 0) + absolute;
     w->limits.rounding = p2pi_walk_rounding(sums, self->type);
     w->limits.level = p2pi_walk_level(sums, self->type);
@@ -316,7 +340,7 @@ take_fan(p2pi_judge *self, p2pi_judgement *j)
     find_valley(self, size * sqrt(weight));
     for (uint32_t k = 0; k < w->count; k++)
         w->walks[k] = (walk_record){ .course = p2pi_walk_course_of(sums, self->s->request.walk, k, w->limits) };
-    w->loss = w->follows_ray ? 0 : -sums->totals.start;
+    w->loss = w->follows_ray ? 0 : -rise_to_start(self);
     w->survey = p2pi_walk_survey(sums);
     review_walks(self, j);
 }
@@ -364,17 +388,18 @@ take_survey(p2pi_judge *self, p2pi_judgement *j)
     w->limits.margin += roughness;
     w->limits.level += roughness;
     w->valley_margin += roughness;
+    w->start_margin += roughness;
     for (size_t k = 0; k < w->count; k++)
         if (w->walks[k].course.course == P2PI_WALK_FALLS && w->walks[k].course.gain <= w->limits.margin)
             w->walks[k].course.course = P2PI_WALK_RISES;
-    if (!(w->loss > w->limits.margin)) {
+    if (!(w->loss > w->start_margin)) {
         continue_test(self, j);
         return;
     }
     p2pi_walker_place_start(self->walker);
     p2p_vec_copy(w->witness, p2p_view_of(self->walker->point));
     w->is_witness_start = true;
-    restart_at_witness(self, w->loss - w->limits.margin, j);
+    restart_at_witness(self, w->loss - w->start_margin, j);
 }
 
 static void

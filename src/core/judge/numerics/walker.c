@@ -178,6 +178,13 @@ p2pi_walker_slope(p2pi_walker *self, uint32_t walk, p2p_view g)
     return slope_to_point(self, g);
 }
 
+double
+p2pi_walker_slope_to_start(p2pi_walker *self, p2p_view g)
+{
+    p2pi_walker_place_start(self);
+    return slope_to_point(self, g);
+}
+
 /* ---- the points of an order */
 
 enum { AT_START = P2PI_CLOUD_POINTS, FIRST_STEP_INDEX };

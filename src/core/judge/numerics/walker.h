@@ -41,7 +41,8 @@ void p2pi_walker_call(p2pi_walker *self);
 /** Set self->point to a step of a walk, or to the feasible point that is nearest to x_0. */
 void p2pi_walker_place(p2pi_walker *self, uint32_t walk, double step);
 void p2pi_walker_place_start(p2pi_walker *self);
-/** Returns g'(y - x) for the point y at step 1 of a walk, to which it sets self->point. */
+/** Returns g'(y - x) for the point y at step 1 of a walk, or at x_0, to which it sets self->point. */
 double p2pi_walker_slope(p2pi_walker *self, uint32_t walk, p2p_view g);
+double p2pi_walker_slope_to_start(p2pi_walker *self, p2p_view g);
 
 #endif
