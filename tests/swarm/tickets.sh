@@ -168,6 +168,18 @@ expiry() {
 }
 check "an expired ticket is refused and replaced" expiry
 
+# The calendar of the inviter leaps by two days while its monotonic clock stands still. The guest's does not.
+long_sleep() {
+    scene suspend && echo +0 >offset || return 1
+    via="env LD_PRELOAD=$1 FAKETIME_TIMESTAMP_FILE=../offset FAKETIME_NO_CACHE=1 FAKETIME_DONT_FAKE_MONOTONIC=1"
+    invite --nodes 2 $here --expires 1d
+    via=
+    first=$(ticket 1) && echo +2d >new && mv new offset && ticket 2 || return 1
+    refused 1 "expired" "$first" 1/mine.csv
+}
+set -- "a ticket expires during a suspend" long_sleep /usr/lib/*/faketime/libfaketimeMT.so.1
+if [ -e "$3" ]; then check "$@"; else skip "$1" "needs libfaketime"; fi
+
 farewell() {
     scene farewell || return 1
     invite --nodes 3 $here || return 1

@@ -37,11 +37,27 @@ typedef struct {
     size_t expected; /* tickets for which the door waits */
     char *records;   /* their text, after all have agreed */
     double swept;
+    double epoch, slept; /* see list_clock */
     unsigned refusals;
     bool is_flooded, has_trouble;
     p2pi_news farewell; /* of the inviter, after its failure */
     bool is_over;
 } reception;
+
+/*
+ * Returns the time for the guest list. Tickets must expire during a suspend, in which p2pi_clock stands still, so each
+ * leap of the calendar is added. Setting the calendar back extends no ticket. Test: tickets.sh.
+ */
+static double
+list_clock(reception *self)
+{
+    const double now = p2pi_clock(), epoch = (double)time(NULL) - now;
+
+    if (self->epoch != 0 && epoch - self->epoch > 2) /* time() counts whole seconds */
+        self->slept += epoch - self->epoch;
+    self->epoch = epoch;
+    return now + self->slept;
+}
 
 /* ---- replies */
 
@@ -177,7 +193,7 @@ take(reception *self, const p2pi_delivery *delivery)
     size_t rank = 0;
 
     if (is_valid && proves_key(self, &knock, delivery))
-        refusal = p2pi_guest_list_admit(&self->list, &knock, p2pi_clock(), &rank);
+        refusal = p2pi_guest_list_admit(&self->list, &knock, list_clock(self), &rank);
     if (refusal == P2PI_ADMITTED) {
         self->list.places[rank].caller = delivery->from;
         if (self->list.arrivals > arrivals)
@@ -289,7 +305,7 @@ issue_tickets(reception *self)
     const p2pi_issued_ticket *issued;
 
     for (;;) {
-        const double now = p2pi_clock();
+        const double now = list_clock(self);
 
         P2P_TRY(p2pi_guest_list_issue(&self->list, (double)time(NULL) - now, now, &issued));
         P2P_TRY(save_guest_list(self));
@@ -358,7 +374,7 @@ advance(reception *self)
     bool is_done = false;
 
     if (self->list.offer != NULL) {
-        p2pi_guest_list_review(&self->list, p2pi_clock());
+        p2pi_guest_list_review(&self->list, list_clock(self));
         watch_door(self);
         approve_guests(self);
         P2P_TRY(issue_tickets(self));
@@ -471,7 +487,7 @@ static p2p_status
 restore_guest_list(reception *self)
 {
     const p2pi_journal *journal = self->config->journal;
-    const double now = p2pi_clock();
+    const double now = list_clock(self);
 
     if (journal == NULL || journal->guests == NULL ||
         p2pi_guest_list_decode(&self->list, journal->guests, journal->guests_len, (double)time(NULL) - now, now))
