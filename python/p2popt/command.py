@@ -76,4 +76,5 @@ def main() -> None:
     signal.signal(signal.SIGPIPE, signal.SIG_DFL)
     signal.signal(signal.SIGXFSZ, signal.SIG_DFL)
     name = Path(sys.argv[0]).name
-    os.execv(NATIVE / "bin" / name, [name, *sys.argv[1:]])
+    # A wheel is linked with OpenBLAS, whose idle threads could hang under a memory limit.
+    os.execve(NATIVE / "bin" / name, [name, *sys.argv[1:]], {**os.environ, "OPENBLAS_NUM_THREADS": "1"})

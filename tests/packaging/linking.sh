@@ -24,7 +24,7 @@ check "static linking names the libraries that the library uses" links_staticall
 # of ZeroMQ and of the C library have their own dependencies or symbol versions, and are left out.
 links_archives() {
     needed=$(nm -Du "$BUILDDIR/.libs/libp2popt.so" |
-        sed -nE 's/^ *U ((klu|d(ge|po|sy)[a-z]+_|cblas|openblas|yaml|XML|json|zip|unz|gz|crypto|sodium|utf8proc)[^@]*).*/-Wl,--require-defined=\1/p')
+        sed -nE 's/^ *U ((klu|yaml|XML|json|zip|unz|gz|crypto|sodium|utf8proc)[^@]*).*/-Wl,--require-defined=\1/p')
     archives=$(flags_of --static --libs | tr ' ' '\n' | grep -vx -e -lp2popt -e -lzmq -e -lm)
     echo 'int main(void) { return 0; }' >main.c && [ -n "$needed" ] && cc main.c -o main $needed -Wl,-Bstatic $archives -Wl,-Bdynamic -lm
 }

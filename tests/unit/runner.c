@@ -17,6 +17,7 @@ run_suites(int count, Suite **suites)
     int failed;
 
     p2pi_dense_use_one_thread(); /* as p2popt does */
+    p2pi_dense_describe();       /* or the process of each test would load OpenBLAS again */
     for (int i = 1; i < count; i++)
         srunner_add_suite(runner, suites[i]);
     if (getenv("CK_TAP") != NULL) {

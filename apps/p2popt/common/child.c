@@ -88,8 +88,7 @@ p2p_status
 child_start(child_process *self, const child_request *request)
 {
     char parent[sizeof PARENT + 24];
-    /* OpenBLAS would start threads before main, which spin for a third of a short run. */
-    char *const own[] = { parent, "OPENBLAS_NUM_THREADS=1", NULL };
+    char *const own[] = { parent, NULL };
     /* Other programs read UTF-8 from us. In the locale C, gnuplot prints a warning for it. */
     char *const other[] = { "LC_ALL=C.UTF-8", NULL };
     const bool is_own = request->own_program != NULL;

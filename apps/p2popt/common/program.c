@@ -109,6 +109,8 @@ prepare_process(void)
      * ZeroMQ allocates long messages in every round. New pages for each would take a quarter of the time of a node.
      */
     p2pi_os_keep_freed_memory();
+    if (p2pi_os_memory_is_limited())
+        p2pi_os_shrink_threads();
     /* Several nodes share a machine, and results must not depend on the number of its processors. */
     p2pi_dense_use_one_thread();
     p2p_reading_observe(data_file_progress, NULL);

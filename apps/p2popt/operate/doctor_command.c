@@ -68,7 +68,7 @@ look_at_blas(void)
     if (core == NULL)
         return (finding){ .what = "blas",
                           .verdict = GOOD,
-                          .found = "none: this build was configured with --without-blas",
+                          .found = "none: it is left out of this build, is missing, or exceeds the memory limit",
                           .advice = NULL };
     snprintf(f.found, sizeof f.found, "%.100s, kernel %.40s", blas.version, core);
     if (has_avx2() && (strcmp(core, "Prescott") == 0 || strcmp(core, "Core2") == 0 || strcmp(core, "generic") == 0)) {

@@ -2,6 +2,7 @@
 #ifndef P2PI_OS_MEMORY_H
 #define P2PI_OS_MEMORY_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 /** Map pages of zeros, which cost no memory until they are written. Returns NULL if there are none. */
@@ -21,6 +22,13 @@ void p2pi_os_trim_heap(void);
  * it.
  */
 void p2pi_os_keep_freed_memory(void);
+/** Returns true if the addresses or the data of this process are limited, as by ulimit -v or -d. */
+bool p2pi_os_memory_is_limited(void);
+/**
+ * Make later threads cheap: glibc otherwise gives each a stack of 8 MiB, and reserves 64 MiB for its heap. This too
+ * affects the whole process.
+ */
+void p2pi_os_shrink_threads(void);
 
 /** Returns the resident memory of this process in bytes, or 0 if it is unknown. Without /proc, it is the peak. */
 size_t p2pi_os_resident_bytes(void);
