@@ -3,9 +3,11 @@
  */
 #include "operate/control_socket.h"
 
+#include "common/json_output.h"
 #include "common/side_thread.h"
 #include "common/swarm_arguments.h"
 #include "operate/node_health.h"
+#include "operate/refused_reload.h"
 #include "os_descriptor.h"
 
 #include <errno.h>
@@ -79,6 +81,18 @@ admit(const control_socket *self)
     return json_pack("{s:I, s:I}", "members", keys, "nodes", nodes);
 }
 
+/* Unlike a query from another site, this one may learn why a reload was refused. */
+static json_t *
+status(const control_socket *self)
+{
+    const refused_reload refusal = refused_reload_get();
+    json_t *answer = node_health_json(self->subject.node, self->subject.swarm, self->subject.swarm_file);
+
+    if (refusal.is_pending)
+        json_object_set_new(answer, "refused_reload_reason", json_text(refusal.reason));
+    return answer;
+}
+
 static json_t *
 stop(const control_socket *self)
 {
@@ -97,7 +111,7 @@ respond(const control_socket *self, const json_t *request)
     if (what != NULL && strcmp(what, "survey") == 0)
         p2p_node_survey(self->subject.node);
     if (what != NULL && (strcmp(what, "status") == 0 || strcmp(what, "survey") == 0))
-        return node_health_json(self->subject.node, self->subject.swarm, self->subject.swarm_file);
+        return status(self);
     if (what != NULL && strcmp(what, "admit") == 0)
         return admit(self);
     if (what != NULL && strcmp(what, "stop") == 0)

@@ -10,6 +10,7 @@ static enum MHD_Result
 answer(void *node, struct MHD_Connection *connection, const char *url, const char *method, const char *version,
        const char *upload, size_t *upload_size, void **state)
 {
+    const bool reads = strcmp(method, MHD_HTTP_METHOD_GET) == 0 || strcmp(method, MHD_HTTP_METHOD_HEAD) == 0;
     size_t len;
     char *text;
 
@@ -17,7 +18,7 @@ answer(void *node, struct MHD_Connection *connection, const char *url, const cha
     (void)upload;
     (void)upload_size;
     (void)state;
-    if (strcmp(method, MHD_HTTP_METHOD_GET) != 0 || strcmp(url, "/metrics") != 0)
+    if (!reads || strcmp(url, "/metrics") != 0)
         return http_send_text(connection, MHD_HTTP_NOT_FOUND, "GET /metrics\n");
     if ((text = node_health_metrics(node, &len)) == NULL)
         return MHD_NO;

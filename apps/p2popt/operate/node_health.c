@@ -4,6 +4,7 @@
 #include "common/json_output.h"
 #include "common/option_names.h"
 #include "common/swarm_arguments.h"
+#include "operate/refused_reload.h"
 #include "os_memory.h"
 #include "run/site_waits.h"
 #include "run/site_work.h"
@@ -136,6 +137,7 @@ add_sites(json_t *object, p2p_node *node, const p2p_swarm *swarm)
 static json_t *
 health_json(p2p_node *node, const p2p_swarm *swarm)
 {
+    const refused_reload refusal = refused_reload_get();
     json_t *list = json_array(), *object;
     p2p_health h;
     p2p_statistics s;
@@ -164,6 +166,8 @@ health_json(p2p_node *node, const p2p_swarm *swarm)
     json_object_set_new(object, "check_age_seconds", json_number(h.check_age));
     json_object_set_new(object, "checkpoint_age_seconds", json_number(h.checkpoint_age));
     json_object_set_new(object, "model_age_seconds", json_number(h.model_age));
+    if (refusal.is_pending)
+        json_object_set_new(object, "refused_reload", json_text(refusal.summary));
     json_add_quality(object, s.accuracy, s.validation_loss, s.validation_accuracy);
     add_name(object, swarm, h.rank);
     add_shares(object, node, &h);
@@ -361,6 +365,8 @@ node_health_metrics(p2p_node *node, size_t *len)
         gauge(out, "check_age_seconds", "Seconds since the last convergence check.", h.check_age);
         gauge(out, "checkpoint_age_seconds", "Seconds since the last checkpoint was written.", h.checkpoint_age);
         gauge(out, "model_age_seconds", "Seconds since the latest converged model, in continuous mode.", h.model_age);
+        gauge(out, "last_reload_successful", "0 from a refused reload of the data until the next successful one.",
+              !refused_reload_get().is_pending);
         gauge(out, "consensus_distance", "Root mean square distance to the neighbours.", h.consensus);
         gauge(out, "optimality", "Optimality measure of the last convergence check, such as a bound on f - f*.",
               s.optimality);

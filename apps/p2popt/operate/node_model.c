@@ -6,6 +6,7 @@
 
 #include <math.h>
 #include <stdlib.h>
+#include <time.h>
 
 /* The problem and the solution of the node in double precision. */
 typedef struct {
@@ -75,6 +76,40 @@ node_model_choose(node_outcome *o, const last_model *kept)
     }
 }
 
+p2p_status
+node_model_publish(published_model *self, const p2p_report *report)
+{
+    node_model_clear_published(self);
+    P2P_TRY(p2p_stored_report_set(&self->report, report));
+    last_model_take(&self->model, report->x, report->x.type, report->round);
+    if (self->model.x.data == NULL)
+        return p2p_fail(P2P_ENOMEM, "no memory for a model of %zu parameters", report->x.dim);
+    self->time = (double)time(NULL);
+    return P2P_OK;
+}
+
+bool
+node_model_use_published(node_outcome *o, const published_model *published)
+{
+    if (published == NULL || published->time == 0)
+        return false;
+    o->last = &published->report.report;
+    o->x = p2p_view_of(published->model.x);
+    o->round = published->model.round;
+    o->checked_at = published->time;
+    o->reached = 1;
+    o->estimate.value = NAN;
+    return true;
+}
+
+void
+node_model_clear_published(published_model *self)
+{
+    p2p_stored_report_clear(&self->report);
+    last_model_clear(&self->model);
+    self->time = 0;
+}
+
 /* The result borrows from `s` and `verdict`. */
 static model_output
 model_of(const node_outcome *o, const solved *s, const p2p_verdict_record *verdict)
@@ -92,7 +127,8 @@ model_of(const node_outcome *o, const solved *s, const p2p_verdict_record *verdi
                               .outcome = verdict->outcome,
                               .rounds = o->round,
                               .tolerated = p2p_swarm_tolerated(o->swarm),
-                              .end = p2p_node_end(o->node),
+                              .end = o->checked_at > 0 ? P2P_END_NONE : p2p_node_end(o->node),
+                              .warning = o->warning,
                               .verdict = verdict,
                               .time = o->checked_at,
                               .hessian = s->hessian,
@@ -119,8 +155,10 @@ node_model_save(const node_outcome *o, p2p_save *save, const char *folder)
 }
 
 void
-node_model_print(const node_outcome *o, FILE *out)
+node_model_print(const node_outcome *outcome, FILE *out)
 {
+    node_outcome kept = *outcome;
+    const node_outcome *o = node_model_use_published(&kept, outcome->published) ? &kept : outcome;
     solved s = { 0 };
 
     if (o->x.data != NULL && p2p_node_data(o->node) != NULL && open_solved(&s, o) == P2P_OK) {

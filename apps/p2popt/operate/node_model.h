@@ -14,6 +14,13 @@ typedef struct {
     uint32_t round; /* of the value that this node has sent; 0: none */
 } node_estimate;
 
+/** The latest converged model of continuous mode. It starts zeroed. */
+typedef struct {
+    p2p_stored_report report;
+    last_model model;
+    double time; /* of the wall clock; 0: there is none */
+} published_model;
+
 typedef struct {
     p2p_node *node;
     p2p_swarm *swarm;
@@ -28,8 +35,16 @@ typedef struct {
     uint32_t round;  /* of x */
     /* continuous mode: wall-clock time of the convergence check that gave x; 0: the run has ended */
     double checked_at;
-    bool is_incomplete; /* the totals of `last` may lack those of earlier processes */
+    const published_model *published; /* after a stop: what the files keep instead of x; NULL: nothing */
+    const char *warning;              /* for the model file; may be NULL */
+    bool is_incomplete;               /* the totals of `last` may lack those of earlier processes */
 } node_outcome;
+
+/** Copy the report of an on_model callback. P2P_ENOMEM leaves no model. */
+p2p_status node_model_publish(published_model *self, const p2p_report *report);
+/** Make that the model of an outcome. Returns false if there is none. */
+bool node_model_use_published(node_outcome *outcome, const published_model *published);
+void node_model_clear_published(published_model *self);
 
 /**
  * Set x and round. If a run ends early with its iterate as the result, it takes the kept model instead, because that

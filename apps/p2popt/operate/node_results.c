@@ -33,11 +33,18 @@ node_reached(p2p_node *node, const p2p_swarm *swarm)
     return node_has_tolerance(swarm) || verdict.outcome == P2P_NOT_CONVERGED ? 0 : -1;
 }
 
+/* A service that is stopped has not failed to converge: its result is its latest model. */
+static p2p_verdict_record
+verdict_of(const node_outcome *o)
+{
+    return o->published != NULL ? p2p_report_record(&o->published->report.report) : p2p_node_record(o->node);
+}
+
 void
 node_print_json(const node_outcome *o, uint32_t rank)
 {
     const p2p_report *r = o->last;
-    const p2p_verdict_record verdict = p2p_node_record(o->node);
+    const p2p_verdict_record verdict = verdict_of(o);
     json_t *object =
         json_pack("{s:I, s:s, s:I, s:o, s:I, s:o, s:o, s:o}", "rank", (json_int_t)rank, "end",
                   run_end_name(p2p_node_end(o->node)), "rounds", (json_int_t)r->round, "local_objective",
@@ -121,7 +128,7 @@ void
 node_print_summary(const node_outcome *o, bool has_failed)
 {
     const p2p_report *r = o->last;
-    const p2p_verdict_record verdict = p2p_node_record(o->node);
+    const p2p_verdict_record verdict = verdict_of(o);
     const summary_traffic sent = { .bytes = (double)r->statistics->bytes_sent,
                                    .bits = (double)r->statistics->bits_sent,
                                    .vectors = (double)r->statistics->vectors_sent,

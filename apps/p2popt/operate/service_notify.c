@@ -55,3 +55,11 @@ service_works(void)
     service_notify(due < 0 ? "READY=1\nWATCHDOG=1" : "WATCHDOG=1");
     due = now + watchdog_interval();
 }
+
+void
+service_stops(bool has_succeeded)
+{
+    if (has_succeeded)
+        service_works();
+    service_notify("STOPPING=1");
+}

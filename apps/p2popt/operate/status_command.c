@@ -127,6 +127,10 @@ print_swarm(const json_t *status)
                       age_of(status, "checkpoint_age_seconds", "checkpoint").s);
     if (json_is_number(json_object_get(status, "model_age_seconds")))
         terminal_line(stdout, "continuous mode: %s", age_of(status, "model_age_seconds", "converged model").s);
+    if (json_object_get(status, "refused_reload") != NULL)
+        terminal_line(stdout, "warning: %s", text(status, "refused_reload"));
+    if (json_object_get(status, "refused_reload_reason") != NULL)
+        terminal_line(stdout, "reason: %s", text(status, "refused_reload_reason"));
 }
 
 static bool

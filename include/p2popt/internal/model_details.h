@@ -58,6 +58,7 @@ typedef struct {
     int is_stationary;        /* 1 if the outcome of the run is P2P_STATIONARY */
     /** The name of a directed topology whose edges the method used in both directions, or NULL. */
     const char *two_way_topology;
+    const char *warning; /* of the caller, for the model's `warnings`; may be NULL */
 } p2p_training;
 
 /**

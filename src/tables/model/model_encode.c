@@ -285,6 +285,8 @@ warnings_json(const p2pi_differences *differences, const p2p_schema *schema, con
     json_t *list = json_array();
     char text[P2PI_NOTICE_MAX];
 
+    if (t->warning != NULL)
+        json_array_append_new(list, json_text(t->warning));
     for (size_t i = 0; differences != NULL && i < differences->count; i++)
         if (p2pi_differences_explain(differences, i, schema, text))
             json_array_append_new(list, warning_json(t, text));

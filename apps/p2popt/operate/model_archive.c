@@ -1,0 +1,175 @@
+/* The earlier models of continuous mode. See model_archive.h. */
+#include "operate/model_archive.h"
+
+#include "common/json_output.h"
+#include "common/output_file.h"
+#include "run/coefficient_table.h"
+
+#include <dirent.h>
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+/* A relative change of the objective beyond the error of a run with the automatic tolerance. */
+static const double OBJECTIVE_NOISE = 1e-8;
+static const char *const FILES[] = { "model.npz", COEFFICIENT_FILE, "model.json" };
+enum { FILE_COUNT = sizeof FILES / sizeof *FILES };
+
+typedef struct {
+    char s[4800];
+} path_text;
+
+static path_text
+path_of(const char *folder, const char *name)
+{
+    path_text path;
+
+    snprintf(path.s, sizeof path.s, "%.4500s/%.255s", folder, name);
+    return path;
+}
+
+static json_t *
+load_model(const char *folder)
+{
+    const path_text path = path_of(folder, "model.json");
+
+    return output_exists(path.s) ? json_load_file(path.s, 0, NULL) : NULL;
+}
+
+/* ---- the entries. Their numbers give the order, because the clock may be set back */
+
+static unsigned long
+number_of(const char *name)
+{
+    char *end;
+    const unsigned long number = strtoul(name, &end, 10);
+
+    return *end == '-' ? number : 0;
+}
+
+static int
+is_entry(const struct dirent *entry)
+{
+    return number_of(entry->d_name) > 0;
+}
+
+static int
+newest_first(const struct dirent **a, const struct dirent **b)
+{
+    const unsigned long first = number_of((*a)->d_name), second = number_of((*b)->d_name);
+
+    return (first < second) - (first > second);
+}
+
+static p2p_status
+copy_files(p2p_save *save, const char *folder, const char *entry)
+{
+    for (size_t i = 0; i < FILE_COUNT; i++)
+        P2P_TRY(p2p_save_copy(save, path_of(folder, FILES[i]).s, path_of(entry, FILES[i]).s));
+    return P2P_OK;
+}
+
+static p2p_status
+add_entry(const char *folder, const char *archive, unsigned long number, const char *time)
+{
+    char name[64];
+    p2p_save save = { 0 };
+    size_t len = (size_t)snprintf(name, sizeof name, "%06lu-", number);
+
+    for (; *time != '\0' && len + 1 < sizeof name; time++) /* the basic format of ISO 8601, which has no colons */
+        if (strchr("0123456789TZ", *time) != NULL)
+            name[len++] = *time;
+    name[len] = '\0';
+    const path_text entry = path_of(archive, name);
+
+    P2P_TRY(output_folder(entry.s));
+    const p2p_status st = p2p_save_finish(&save, copy_files(&save, folder, entry.s));
+
+    if (st != P2P_OK)
+        rmdir(entry.s);
+    return st;
+}
+
+/* An entry to which the operator has added a file keeps that. */
+static void
+remove_entry(const char *entry)
+{
+    for (size_t i = FILE_COUNT; i-- > 0;)
+        unlink(path_of(entry, FILES[i]).s);
+    rmdir(entry);
+}
+
+/* ---- what counts as a change */
+
+static bool
+agree_in(const json_t *a, const json_t *b, const char *key)
+{
+    const json_t *first = json_object_get(a, key), *second = json_object_get(b, key);
+
+    return first == second || json_equal(first, second);
+}
+
+static bool
+have_same_rows(const json_t *a, const json_t *b)
+{
+    const json_t *first = json_object_get(a, "sites"), *second = json_object_get(b, "sites");
+    bool are_same = json_array_size(first) == json_array_size(second);
+
+    for (size_t i = 0; are_same && i < json_array_size(first); i++)
+        are_same = agree_in(json_array_get(first, i), json_array_get(second, i), "rows") &&
+                   agree_in(json_array_get(first, i), json_array_get(second, i), "contributed");
+    return are_same;
+}
+
+/*
+ * A site does not see the rows of the others, but the minimum of the objective shows a change of any value. Later
+ * checks of the same data differ only within the tolerance. Without an objective, each other model counts.
+ */
+static bool
+have_same_data(const json_t *a, const json_t *b)
+{
+    const double first = json_number_at(a, "objective"), second = json_number_at(b, "objective");
+    const double bound = json_number_at(json_object_get(b, "verdict"), "tolerance");
+    const char *measure = json_string_value(json_object_get(json_object_get(b, "verdict"), "measure"));
+    const bool is_bounded =
+        measure != NULL && strcmp(measure, p2p_measure_name(P2P_MEASURE_SUBOPTIMALITY_BOUND)) == 0;
+
+    if (!have_same_rows(a, b) || !agree_in(a, b, "features"))
+        return false;
+    if (isnan(first) || isnan(second))
+        return agree_in(a, b, "coefficients") && agree_in(a, b, "layers");
+    return fabs(first - second) <= fmax(OBJECTIVE_NOISE * fabs(second), is_bounded ? bound : 0);
+}
+
+static p2p_status
+add_if_new(const char *folder, const json_t *model, const char *time)
+{
+    const path_text archive = path_of(folder, "models");
+    struct dirent **entries = NULL;
+    const int count = scandir(archive.s, &entries, is_entry, newest_first);
+    json_t *newest = count > 0 ? load_model(path_of(archive.s, entries[0]->d_name).s) : NULL;
+    const bool is_new = newest == NULL || !have_same_data(model, newest);
+    const unsigned long number = 1 + (count > 0 ? number_of(entries[0]->d_name) : 0);
+    const p2p_status st = is_new ? add_entry(folder, archive.s, number, time) : P2P_OK;
+
+    for (int i = 0; i < count; i++) {
+        if (is_new && st == P2P_OK && i + 1 >= MODEL_ARCHIVE_MAX)
+            remove_entry(path_of(archive.s, entries[i]->d_name).s);
+        free(entries[i]);
+    }
+    free(entries);
+    json_decref(newest);
+    return st;
+}
+
+p2p_status
+model_archive_update(const char *folder)
+{
+    json_t *model = load_model(folder);
+    const char *time = json_string_value(json_object_get(json_object_get(model, "check"), "time"));
+    const p2p_status st = time != NULL ? add_if_new(folder, model, time) : P2P_OK;
+
+    json_decref(model);
+    return st;
+}

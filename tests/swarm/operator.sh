@@ -1,0 +1,14 @@
+#!/bin/sh
+# What the operator of an unattended swarm relies on: its earlier models, its monitoring and the service manager.
+. "$SRCDIR/tests/lib/swarm_lib.sh"
+
+# scenario FUNCTION: run a function of operator_scenarios.py, which has its setup and assertions.
+scenario() { mkdir "$1" && (cd "$1" && "$PYTHON" "$SRCDIR/tests/swarm/operator_scenarios.py" "$1"); }
+
+check "every site keeps one model for each change of the data" scenario archive
+check "only the newest 30 models are kept" scenario bounded_archive
+check "a refused reload is visible until it is resolved" scenario refusal
+check "a stopped service reports its converged model" scenario clean_stop
+check "a node whose run is over tells systemd that it is ready" scenario finished_run
+check "a node announces its end only after it has waited for a crashed site" scenario late_stopping
+plan

@@ -1,0 +1,238 @@
+"""Services as real processes. Usage: operator_scenarios.py FUNCTION; see operator.sh.
+
+The sites fit a linear regression to their own files, and each published model is compared with NumPy's.
+"""
+
+import json
+import os
+import re
+import shutil
+import signal
+import socket
+import subprocess
+import sys
+import time
+import urllib.request
+from pathlib import Path
+
+import numpy as np
+
+PATIENCE = 120  # seconds after which a wait counts as hung
+PROCESSES = []
+
+
+def until(test):
+    end = time.monotonic() + PATIENCE
+    while not (result := test()):
+        assert time.monotonic() < end, "the wait has no end"
+        time.sleep(0.05)
+    return result
+
+
+def p2popt(words):
+    command = [os.environ["P2POPT"], *words.split()]
+    return subprocess.run(command, check=True, capture_output=True, text=True, timeout=PATIENCE).stdout
+
+
+def configure(words):
+    """Write the configuration. A loopback address per process keeps parallel tests from sharing ports."""
+    p2popt(f"init {words} --output s")
+    host = f"127.252.{os.getpid() // 256 % 256}.{os.getpid() % 256}"
+    Path("s/swarm.yaml").write_text(Path("s/swarm.yaml").read_text().replace("127.0.0.1", host))
+
+
+def start(rank, words, **variables):
+    command = f"node --swarm s/swarm.yaml --key s/node-{rank}.cert_secret --output m{rank} {words}"
+    with open(f"{rank}.log", "w") as log:
+        environment = {**os.environ, **variables}
+        PROCESSES.append(
+            subprocess.Popen([os.environ["P2POPT"], *command.split()], stdout=log, stderr=log, env=environment)
+        )
+    return PROCESSES[-1]
+
+
+def log_of(rank):
+    return Path(f"{rank}.log").read_text()
+
+
+def read(path):
+    return json.loads(Path(path).read_text()) if Path(path).exists() else {}
+
+
+def slopes_of(model):
+    return np.array([model.get("coefficients", {}).get(name, np.nan) for name in "ab"])
+
+
+class Service:
+    def __init__(self):
+        self.random = np.random.default_rng(0)
+        self.tables, self.nodes = [self.draw(60), self.draw(60)], []
+        self.save(0), self.save(1)
+        configure("0.csv --label y --nodes 2 --rounds unlimited")
+
+    def draw(self, count):
+        features = self.random.normal(size=(count, 2))
+        return np.column_stack([features, features @ [1, 2] + self.random.normal(size=count)])
+
+    def save(self, rank):
+        np.savetxt(f"{rank}.csv", self.tables[rank], delimiter=",", header="a,b,y", comments="")
+
+    def start(self):
+        words = "{0}.csv --allow-disclosure --control c{0} --metrics-listen 127.0.0.1:0"
+        self.nodes = [start(rank, words.format(rank)) for rank in (0, 1)]
+        return self.follows()
+
+    def follows(self):
+        """Wait until both sites have published the optimum of the present tables, and return its slopes."""
+        rows = np.vstack(self.tables)
+        slopes = np.linalg.lstsq(np.column_stack([rows[:, :2], np.ones(len(rows))]), rows[:, 2], rcond=None)[0][:2]
+        for rank in 0, 1:
+            until(lambda: np.allclose(slopes_of(read(f"m{rank}/model.json")), slopes, atol=1e-4))
+        return slopes
+
+    def reload(self, rank):
+        self.save(rank)
+        self.nodes[rank].send_signal(signal.SIGHUP)
+        return self.follows()
+
+    def stop(self):
+        p2popt("stop c0")
+        assert [node.wait(PATIENCE) for node in self.nodes] == [0, 0]
+
+    def metrics(self, rank, method="GET"):
+        address = re.findall(r"metrics at (\S+)", log_of(rank))[-1]
+        direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        return direct.open(urllib.request.Request(address, method=method), timeout=PATIENCE).read().decode()
+
+
+def archive():
+    service = Service()
+    optima = [service.start()]
+    service.tables[1] = np.vstack([service.tables[1], service.draw(20)])
+    optima.append(service.reload(1))
+    service.tables[1][0, 2] += 2  # one corrected cell, which the other site cannot see
+    optima.append(service.reload(1))
+    service.stop()
+    # The same data again, in new processes.
+    published = Path("m0/model.json").stat().st_mtime_ns
+    service.start()
+    until(lambda: Path("m0/model.json").stat().st_mtime_ns != published)
+    service.stop()
+    for rank in 0, 1:
+        entries = sorted(Path(f"m{rank}/models").iterdir())
+        models = [read(entry / "model.json") for entry in entries]
+        assert [[site["rows"] for site in model["sites"]] for model in models] == [[60, 60], [60, 80], [60, 80]]
+        assert np.allclose([slopes_of(model) for model in models], optima, atol=1e-4)
+        assert entries[0].name == "000001-" + re.sub("[-:]", "", models[0]["check"]["time"])
+    assert len(p2popt(f"predict --model {entries[0]} 0.csv").splitlines()) > 60
+
+
+def bounded_archive():
+    service = Service()
+    service.start()
+    first = until(lambda: list(Path("m0/models").glob("*/model.json")))[0].parent
+    for number in range(2, 31):
+        shutil.copytree(first, f"m0/models/{number:06}-20270101T000000Z")
+    service.tables[1] = service.tables[1][:50]
+    service.reload(1)
+    service.stop()
+    assert [int(entry.name[:6]) for entry in sorted(Path("m0/models").iterdir())] == list(range(2, 32))
+
+
+def refusal():
+    def signs():
+        status = json.loads(p2popt("status --json c1"))
+        return [
+            "refused_reload" in status,
+            "refused to reload" in p2popt("status c1"),
+            "p2popt_last_reload_successful 0" in service.metrics(1).splitlines(),
+            any("refused to reload" in warning for warning in read("m1/model.json")["warnings"]),
+        ]
+
+    service = Service()
+    service.start()
+    assert not any(signs()) and service.metrics(1, "HEAD") == ""
+    with open("1.csv", "a") as file:
+        file.write("1,secret,3\n")
+    service.nodes[1].send_signal(signal.SIGHUP)
+    until(lambda: "reload failed" in log_of(1))
+    assert all(signs())
+    # The reason quotes the file, so only the site's own operator may see it.
+    remote = p2popt("status --swarm s/swarm.yaml --key s/node-0.cert_secret " + endpoint_of(1))
+    assert "secret" in p2popt("status c1") and "refused to reload" in remote
+    assert "secret" not in remote + Path("m1/model.json").read_text()
+    service.tables[1] = np.vstack([service.tables[1], service.draw(20)])
+    service.reload(1)
+    assert not any(signs())
+
+
+def endpoint_of(rank):
+    return re.findall(r"tcp://[\d.:]+", Path("s/swarm.yaml").read_text())[rank]
+
+
+def clean_stop():
+    service = Service()
+    service.start()
+    service.stop()
+    for rank in 0, 1:
+        summary = log_of(rank).partition("\nStatus")[2]
+        assert "converged" in summary and not re.search("not converge|unchecked", summary)
+
+
+# ---- the service manager
+
+AS_IN_THE_UNIT = "--checkpoint m{}/saved --resume=auto"
+
+
+def manager():
+    listener = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+    listener.bind("notify")
+    listener.settimeout(PATIENCE)
+    return listener, os.path.abspath("notify")
+
+
+def notices_until_stopping(listener):
+    notices = []
+    while "STOPPING=1" not in notices:
+        notices += listener.recv(4096).decode().splitlines()
+    return notices
+
+
+def whole_run(nodes):
+    assert not any([node.wait(PATIENCE) for node in [start(r, AS_IN_THE_UNIT.format(r)) for r in range(nodes)]])
+
+
+def finished_run():
+    configure("--nodes 2 --data sample:heart")
+    whole_run(2)
+    listener, path = manager()
+    again = start(0, AS_IN_THE_UNIT.format(0), NOTIFY_SOCKET=path)
+    assert "READY=1" in notices_until_stopping(listener)
+    assert again.wait(PATIENCE) == 0 and "already finished" in log_of(0)
+
+
+def late_stopping():
+    """Node 2 crashes in the last round, and the others stay for it. The summary follows that wait."""
+    configure("--nodes 3 --data sample:heart --return-timeout 3s")
+    whole_run(3)
+    rounds = re.search(r"converged after (\d+) rounds", log_of(0))[1]
+    for rank in range(3):
+        shutil.rmtree(f"m{rank}")
+    listener, path = manager()
+    node = start(0, "", NOTIFY_SOCKET=path)
+    start(1, ""), start(2, f"--kill-after {rounds}")
+    notices_until_stopping(listener)
+    assert "converged after" in log_of(0) and node.wait(PATIENCE) == 0
+
+
+if __name__ == "__main__":
+    try:
+        globals()[sys.argv[1]]()
+    except BaseException:
+        for log in sorted(Path().glob("*.log")):
+            print(log, *log.read_text().splitlines()[-6:], sep="\n")
+        raise
+    finally:
+        for process in PROCESSES:
+            process.kill()
+            process.wait()
