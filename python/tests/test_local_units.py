@@ -225,6 +225,28 @@ def test_nodes_without_a_warm_start_learn_the_units_of_the_budgets():
     assert results[0].verdict.success and np.array([r.x for r in results]) == pytest.approx(x, rel=1e-5)
 
 
+@pytest.mark.parametrize("unit", [1e-9, 1e4, 1e9])
+def test_a_warm_start_finds_the_unit_of_a_budget_that_nobody_could_use_before(unit):
+    nodes, x, _ = independent_uses(unit)
+
+    def solve_idle(wish, w, t):
+        return [(wish + w[0] * t[0]) / (1 + w[0]), 0]
+
+    idle = [CoupledProblem(2, functools.partial(solve_idle, wish), share=[4, 4 * unit]) for wish in WISHES]
+    results = solve_coupled(nodes, topology="path", rounds=1000, start=solve_coupled(idle, topology="path"))
+    assert results[0].verdict.success and np.array([r.x for r in results]) == pytest.approx(x, rel=1e-5, abs=0)
+
+
+def test_the_infeasible_budget_is_named_although_another_has_a_higher_price():
+    units = np.array([1e-6, 40])
+
+    def solve(wish, w, t):
+        return np.clip((wish / units + w * t) / (units**-2 + w), [0, 4.2] * units, 9 * units)
+
+    with pytest.raises(p2popt.Diverged, match="budget 1 cannot be met"):
+        solve_coupled([CoupledProblem(2, functools.partial(solve, wish), share=4 * units) for wish in WISHES])
+
+
 # ---- warm starts
 
 FEW = {"rounds": 3, "tolerance": 0}

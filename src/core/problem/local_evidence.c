@@ -129,25 +129,25 @@ p2pi_local_bound(const p2pi_evidence *evidence, double of_budgets)
 
 /*
  * Fails if p'excess is positive beyond rounding error. Some budget is then missed by at least p'excess / |p|_1; the
- * message names the one whose price is largest in magnitude.
+ * message names the one with the largest term, which unlike its price does not depend on the units.
  */
 p2p_status
 p2pi_local_feasibility(const p2p_problem *problem, const double *mean, const p2pi_evidence *evidence,
                        const double *excess)
 {
     const p2p_coupled_definition *f = p2p_local_table(problem);
-    size_t dearest = 0;
+    size_t worst = 0;
     double sum = 0, prices = 0;
 
     for (size_t k = 0; k < f->budgets; k++) {
         sum += price_of(f, mean, k) * excess[k];
         prices += fabs(price_of(f, mean, k));
-        if (fabs(price_of(f, mean, k)) > fabs(price_of(f, mean, dearest)))
-            dearest = k;
+        if (price_of(f, mean, k) * excess[k] > price_of(f, mean, worst) * excess[worst])
+            worst = k;
     }
     if (!(sum > evidence->rounding * largest_price(f, mean)))
         return P2P_OK;
     return p2p_fail(P2P_EDIVERGED, "budget %zu cannot be met%s: the nodes miss %s by at least %.3g; %s the shares",
-                    dearest, f->budgets > 1 ? " together with the others" : "", f->budgets > 1 ? "a budget" : "it",
-                    sum / prices, mean[dearest] > 0 ? "raise" : "lower");
+                    worst, f->budgets > 1 ? " together with the others" : "", f->budgets > 1 ? "a budget" : "it",
+                    sum / prices, mean[worst] > 0 ? "raise" : "lower");
 }

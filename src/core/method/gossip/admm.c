@@ -118,6 +118,17 @@ begin_block(entry_block *b, double rho)
     set_scale(b, rho, b->length);
 }
 
+/* Discard all that refers to the previous units. */
+static void
+forget_prices(admm *s)
+{
+    p2pi_couplings_clear(s->inner);
+    for (p2pi_admm_edge *e = s->edges; e < s->edges + s->degree; e++) {
+        p2pi_couplings_clear(e->prices);
+        e->status->joined = e->status->known = 0;
+    }
+}
+
 /* Returns the weight of the local problem with which a block begins. */
 static double
 weight_of(const admm *s, const entry_block *b)
@@ -131,7 +142,8 @@ begin(admm *s)
 {
     begin_block(&s->prices, p2pi_admm_price_penalty(weight_of(s, &s->prices)));
     begin_block(&s->shared, weight_of(s, &s->shared));
-    p2pi_admm_units_begin(&s->units, weight_of(s, &s->prices));
+    if (p2pi_admm_units_begin(&s->units, weight_of(s, &s->prices)))
+        forget_prices(s);
     if (p2pi_admm_units_apply(&s->units))
         set_scale(&s->prices, p2pi_admm_price_penalty(1), s->units.claims->length);
     p2pi_couplings_begin(s->inner, s->prices.scale.rho);
@@ -140,18 +152,6 @@ begin(admm *s)
         p2pi_couplings_begin(e->copies, s->shared.scale.rho);
     }
     s->has_begun = true;
-}
-
-/* Discard all that refers to the previous units. */
-static void
-begin_in_new_units(admm *s)
-{
-    p2pi_couplings_clear(s->inner);
-    for (p2pi_admm_edge *e = s->edges; e < s->edges + s->degree; e++) {
-        p2pi_couplings_clear(e->prices);
-        e->status->joined = e->status->known = 0;
-    }
-    begin(s);
 }
 
 /*
@@ -425,7 +425,8 @@ receive(void *self, p2p_method_context *m)
     const bool has_new_units = hear_claims(s, m);
 
     if (has_new_units) {
-        begin_in_new_units(s);
+        forget_prices(s);
+        begin(s);
         s->sends_offers = false; /* those that were sent are void */
         s->residual = INFINITY;
     }
@@ -593,7 +594,7 @@ start(void *self, p2p_method_context *m)
 
 /*
  * Propose initial penalties for the start-up agreement, from the warm start if there is one, or else by search. The
- * lengths are always measured afresh, because the data may have changed.
+ * lengths and the budgets are always measured afresh, because the data may have changed.
  */
 static void
 initial(void *self, p2p_method_context *m)
@@ -607,8 +608,9 @@ initial(void *self, p2p_method_context *m)
     } else if (p2p_is_auto(s->penalty)) {
         s->prices.weight = p2pi_admm_find_weight(m->problem, 0, f->budgets, s->search);
         s->shared.weight = p2pi_admm_find_weight(m->problem, f->budgets, f->shared_count, s->search);
-        p2pi_admm_units_measure(&s->units, m->problem, weight_of(s, &s->prices), s->search);
     }
+    if (p2p_is_auto(s->penalty))
+        p2pi_admm_units_measure(&s->units, m->problem, weight_of(s, &s->prices), s->search);
     s->prices.length = p2pi_admm_find_length(m->problem, 0, f->budgets, weight_of(s, &s->prices), NULL, s->search);
     s->shared.length =
         p2pi_admm_find_length(m->problem, f->budgets, f->shared_count, weight_of(s, &s->shared), NULL, s->search);

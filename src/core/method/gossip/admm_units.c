@@ -57,24 +57,31 @@ take_maxima(p2pi_admm_units *self, const double *other)
     return has_changed;
 }
 
+/* A budget with a claim has its unit already, and a new measurement would only cost the warm start. */
 static bool
 has_outlier(const p2pi_admm_units *self, double w)
 {
-    for (const p2pi_admm_weight *own = self->own->weights; own < self->own->weights + self->budgets; own++)
-        if (own->above > 0 && p2pi_admm_weights_differ(p2pi_admm_agreed_weight(own), w))
+    for (size_t k = 0; k < self->budgets; k++) {
+        const p2pi_admm_weight *own = &self->own->weights[k];
+
+        if (self->claims->weights[k].above == 0 && own->above > 0 &&
+            p2pi_admm_weights_differ(p2pi_admm_agreed_weight(own), w))
             return true;
+    }
     return false;
 }
 
-void
+bool
 p2pi_admm_units_begin(p2pi_admm_units *self, double w)
 {
-    if (count_of(self) > 0 && has_outlier(self, w))
-        take_maxima(self, (const double *)self->own);
+    const bool has_changed =
+        count_of(self) > 0 && has_outlier(self, w) && take_maxima(self, (const double *)self->own);
+
     for (size_t k = 0; k < self->budgets; k++)
         self->of[k] = 1;
     if (p2pi_admm_units_apply(self))
         derive(self, self->claims, w);
+    return has_changed;
 }
 
 static bool

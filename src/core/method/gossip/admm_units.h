@@ -33,8 +33,8 @@ bool p2pi_admm_units_apply(const p2pi_admm_units *self);
 
 /** Measure the node's own weights and length. `w` is its weight for all budgets together. */
 void p2pi_admm_units_measure(p2pi_admm_units *self, p2p_problem *problem, double w, double *work);
-/** Set the units, after claiming the own weights if one of them is far from the agreed weight `w`. */
-void p2pi_admm_units_begin(p2pi_admm_units *self, double w);
+/** Set the units, after claiming the own weights if one of them is far from the agreed weight `w`. Returns true after such a claim. */
+bool p2pi_admm_units_begin(p2pi_admm_units *self, double w);
 /** Merge a neighbour's claims, unless they are invalid. Returns true if the own ones have changed. */
 bool p2pi_admm_units_merge(p2pi_admm_units *self, const double *theirs, double w);
 /** Returns true if the neighbour has the same claims. */
