@@ -240,6 +240,13 @@ may_be_swapped(const column_pair *c)
     return fabs(1 - here - elsewhere) <= fmax(SHARE_SLACK, fabs(here - elsewhere) / 2);
 }
 
+/* Other codes may also have the opposite order, as if 1 and 2 stand for yes and no in place of 1 and 0. */
+static bool
+has_two_other_codes(const column_pair *c)
+{
+    return c->unit == 1 && c->own->tally_count == 2;
+}
+
 /* Returns true if the site's magnitude is at least as far from the mean as that of an average site. A minority's is. */
 static bool
 is_outermost(const column_pair *c)
@@ -612,7 +619,7 @@ p2pi_contradictions_find(p2pi_differences *out, const p2pi_profile *site, uint32
     for (size_t k = 0; k < s.count; k++) {
         if (s.of[k].unit > 0)
             consider(&best, &s, k, s.of[k].unit, s.of[k].is_disputed);
-        if (may_be_swapped(&s.of[k]))
+        if (may_be_swapped(&s.of[k]) || has_two_other_codes(&s.of[k]))
             consider(&best, &s, k, -1, false);
         if (may_be_swapped(&s.of[k]) && is_minority(&s, k))
             consider(&best, &s, k, -1, true);

@@ -24,6 +24,7 @@ typedef enum {
     KELVIN,
     PLACEHOLDER,
     CODES_FROM_1,
+    NO_IS_2,
     SWAPPED_FEATURE,
     WRONG_LABEL,
     LARGER,
@@ -38,8 +39,8 @@ typedef enum {
 
 /* The columns that must be named. */
 static const char *const blamed[PECULIARITIES] = {
-    [POUNDS] = "a",      [MICROGRAMS] = "a",   [TWO_UNITS] = "ab",      [KELVIN] = "a",
-    [PLACEHOLDER] = "a", [CODES_FROM_1] = "c", [SWAPPED_FEATURE] = "c", [WRONG_LABEL] = "y",
+    [POUNDS] = "a",       [MICROGRAMS] = "a",      [TWO_UNITS] = "ab",  [KELVIN] = "a",  [PLACEHOLDER] = "a",
+    [CODES_FROM_1] = "c", [SWAPPED_FEATURE] = "c", [WRONG_LABEL] = "y", [NO_IS_2] = "c",
 };
 
 typedef struct {
@@ -104,6 +105,7 @@ record(row r, int family, peculiarity mistake)
     r.a *= mistake != PLACEHOLDER;
     r.b /= mistake == TWO_UNITS ? 2.54 : 1;
     r.c = mistake == SWAPPED_FEATURE ? 1 - r.c : r.c + (mistake == CODES_FROM_1);
+    r.c = mistake == NO_IS_2 ? 2 - r.c : r.c;
     if (mistake == WRONG_LABEL)
         r.y = family == LOGISTIC ? 1 - r.y : r.y * (2 + 8 * (family == POISSON));
     return r;
