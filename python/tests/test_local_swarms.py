@@ -113,6 +113,10 @@ def test_infeasible_budgets_end_all_nodes(compressor):
 def test_tight_budgets_are_solved():
     solved(problems.charging(1.01))
     solved(problems.dispatch(0.999))
+    at_one_node = problems.charging(1.05)
+    for rank, part in enumerate(at_one_node.parts):
+        part.share = np.multiply(part.share, len(at_one_node.parts) * (rank == 0))
+    solved(at_one_node)
 
 
 @pytest.mark.parametrize("money, power", [(1e6, 1), (1e6, 1e6)])

@@ -237,6 +237,22 @@ def test_a_warm_start_finds_the_unit_of_a_budget_that_nobody_could_use_before(un
     assert results[0].verdict.success and np.array([r.x for r in results]) == pytest.approx(x, rel=1e-5, abs=0)
 
 
+@pytest.mark.parametrize("shares", [[3, 3, 3, 3], [12, 0, 0, 0]])
+def test_the_noise_of_a_fixed_use_is_no_unit(shares):
+    """Node 1 cannot use the second resource, and its solver returns about 0 for it."""
+    rng, limits = np.random.default_rng(1), [[20, 20], [20, 0], [20, 20], [20, 20]]
+
+    def solve(wish, limit, w, t):
+        return np.clip((wish + w * t) / (1 + w), 0, limit) + 1e-10 * rng.random(2)
+
+    nodes = [
+        CoupledProblem(2, functools.partial(solve, wish, limit), share=[share, share])
+        for wish, limit, share in zip(WISHES, limits, shares)
+    ]
+    result = solve_coupled(nodes, topology="path", rounds=500, tolerance=1e-5)[0]
+    assert result.verdict.success and result.prices == pytest.approx([3, 7 / 3], rel=1e-4)
+
+
 def test_the_infeasible_budget_is_named_although_another_has_a_higher_price():
     units = np.array([1e-6, 40])
 

@@ -30,6 +30,8 @@ typedef struct {
     double older, old, largest; /* moves */
     double at_largest, at_peak; /* log10 of the weight, or NaN */
     double share;               /* of an entry in the move of its block, at the result */
+    double logarithms;          /* the sum of log10 of the moves that are not 0 */
+    int moves;                  /* their number */
     bool has_risen;
 } peak_finder;
 
@@ -84,6 +86,10 @@ note_move(peak_finder *p, int j, double move, double size, double share)
 {
     if (!isnan(p->at_peak))
         return;
+    if (move > 0) {
+        p->logarithms += log10(move);
+        p->moves++;
+    }
     if (p->has_risen && move < p->old) {
         p->at_peak = j + 0.5 + (2 * p->older + p->old) / (p->older + p->old + move);
         return;
@@ -103,6 +109,22 @@ static double
 peak_of(const peak_finder *p)
 {
     return p->has_risen ? p->at_peak : p->at_largest;
+}
+
+/*
+ * A numerical solver also moves an entry that its bounds fix, which would look like a tiny unit. Such moves are
+ * negligible beside the target. If that is 0, they are irregular rounding errors of the other entries, or alike at many
+ * weights, whereas real moves have a peak.
+ * Tests: test_tight_budgets_are_solved, test_the_noise_of_a_fixed_use_is_no_unit.
+ */
+static bool
+is_noise(const weight_search *s, const peak_finder *p, size_t k)
+{
+    if (s->t[k] != 0)
+        return p->largest < 1e-6 * fabs(s->t[k]);
+    if (!p->has_risen && p->largest < 1e-12 * p2p_vec_norm2(block_of(s, s->last)))
+        return true;
+    return p->moves >= 8 && p->logarithms / p->moves > log10(p->largest / 100);
 }
 
 /* Lower the weight until all finders have a peak. There is one for the whole block, or one for each of its entries. */
@@ -129,6 +151,9 @@ sweep(weight_search *s, peak_finder *finders, size_t count)
             is_done &= !isnan(finders[k].at_peak);
         }
     }
+    for (size_t k = 0; count > 1 && k < count; k++)
+        if (is_noise(s, &finders[k], k))
+            finders[k] = NO_MOVES;
 }
 
 static double

@@ -16,7 +16,7 @@ typedef struct {
 } p2pi_admm_weight;
 
 /** Doubles of `work` needed per entry of the local x. */
-enum { P2PI_ADMM_SEARCH_WORK = 12 };
+enum { P2PI_ADMM_SEARCH_WORK = 13 };
 
 /** Search for the weight of the `count` entries of x starting at `first`. Failed solver calls are ignored. */
 p2pi_admm_weight p2pi_admm_find_weight(p2p_problem *problem, size_t first, size_t count, double *work);
