@@ -371,6 +371,13 @@ P2P_API p2p_status p2p_swarm_ask(const p2p_swarm *swarm, const p2p_identity *ide
                                  double seconds, char **text);
 
 /**
+ * Like p2p_swarm_ask, for a caller that will ask again within `again` seconds. If the node ends in the meantime,
+ * p2p_node_run answers enquiries until that time, for at most 10 seconds, so that the caller learns how it ended.
+ */
+P2P_API p2p_status p2p_swarm_watch(const p2p_swarm *swarm, const p2p_identity *identity, const char *endpoint,
+                                   double seconds, double again, char **text);
+
+/**
  * Invoke p2p_node_stop on a remote node. With security=curve, a node accepts the request only from its own key pair.
  * A node without an on_ask callback does not stop.
  *

@@ -67,5 +67,7 @@ void p2pi_drive(p2pi_driver *self);
 void p2pi_drive_abandon(p2pi_driver *self, p2pi_finality finality);
 /** After the end, wait up to `seconds` for long messages to be sent. A request to suspend cuts the wait short. */
 void p2pi_drive_drain(p2pi_driver *self, double seconds);
+/** After the end, answer the enquiries that p2p_swarm_watch has announced. A request to suspend cuts this short. */
+void p2pi_drive_serve_watchers(p2pi_driver *self);
 
 #endif

@@ -14,6 +14,7 @@
 #include "core/transport/zmq/zmq_call.h"
 #include "core/wire/header.h"
 
+#include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -75,15 +76,15 @@ name_sender(p2pi_header *h, const p2p_swarm *swarm, const p2p_identity *identity
 }
 
 /*
- * Repeat the request for up to `seconds`, and return the reply in *text, which the caller frees. `flags` turns the
- * query into a stop or a survey of all sites. The nodes of a launcher are contacted without a proxy.
+ * Repeat the request for up to `seconds`, and return the reply in *text, which the caller frees. The flags of `h` turn
+ * the query into a stop or a survey of all sites, and its round announces the next query in milliseconds. The nodes
+ * of a launcher are contacted without a proxy.
  */
 static p2p_status
-enquire(const p2p_swarm *swarm, const p2p_identity *identity, const char *endpoint, double seconds, unsigned flags,
+enquire(const p2p_swarm *swarm, const p2p_identity *identity, const char *endpoint, double seconds, p2pi_header h,
         char **text)
 {
     P2PI_NO_CANCEL;
-    p2pi_header h = { .kind = P2PI_ENQUIRY, .flags = flags };
     uint8_t request[P2PI_HEADER_BYTES], *reply;
     const bool secure = swarm->values.security == P2PI_SECURITY_CURVE;
     const p2pi_way way = { .endpoint = endpoint, .direct = swarm->is_launched };
@@ -95,6 +96,7 @@ enquire(const p2p_swarm *swarm, const p2p_identity *identity, const char *endpoi
         return p2p_fail(P2P_EINVAL, "%s: %g seconds: expected at least 0", endpoint, seconds);
     P2P_TRY(find_endpoint(swarm, endpoint, &rank));
     P2P_TRY(name_sender(&h, swarm, identity, rank));
+    h.kind = P2PI_ENQUIRY;
     p2pi_header_write(&h, request);
     st = p2pi_zmq_call(&way, secure ? p2p_swarm_public_key(swarm, rank) : NULL, identity, request, sizeof request,
                        REPLY_BASE + REPLY_PER_NODE * p2p_swarm_size(swarm), seconds, &reply, &len);
@@ -112,7 +114,18 @@ p2p_swarm_ask(const p2p_swarm *swarm, const p2p_identity *identity, const char *
 {
     if (swarm == NULL || endpoint == NULL || text == NULL)
         return p2pi_fail_null(__func__);
-    return enquire(swarm, identity, endpoint, seconds, 0, text);
+    return enquire(swarm, identity, endpoint, seconds, (p2pi_header){ 0 }, text);
+}
+
+p2p_status
+p2p_swarm_watch(const p2p_swarm *swarm, const p2p_identity *identity, const char *endpoint, double seconds,
+                double again, char **text)
+{
+    const p2pi_header h = { .round = (uint32_t)fmin(fmax(1000 * again, 0), UINT32_MAX) };
+
+    if (swarm == NULL || endpoint == NULL || text == NULL)
+        return p2pi_fail_null(__func__);
+    return enquire(swarm, identity, endpoint, seconds, h, text);
 }
 
 p2p_status
@@ -121,7 +134,7 @@ p2p_swarm_survey(const p2p_swarm *swarm, const p2p_identity *identity, const cha
 {
     if (swarm == NULL || endpoint == NULL || text == NULL)
         return p2pi_fail_null(__func__);
-    return enquire(swarm, identity, endpoint, seconds, P2PI_FLAG_SURVEY, text);
+    return enquire(swarm, identity, endpoint, seconds, (p2pi_header){ .flags = P2PI_FLAG_SURVEY }, text);
 }
 
 p2p_status
@@ -133,7 +146,7 @@ p2p_swarm_stop(const p2p_swarm *swarm, const p2p_identity *identity, const char 
 
     if (swarm == NULL || endpoint == NULL)
         return p2pi_fail_null(__func__);
-    st = enquire(swarm, identity, endpoint, seconds, P2PI_FLAG_STOP, &reply);
+    st = enquire(swarm, identity, endpoint, seconds, (p2pi_header){ .flags = P2PI_FLAG_STOP }, &reply);
     if (text != NULL)
         *text = reply;
     else

@@ -71,6 +71,8 @@ void p2pi_health_record_refusal(p2pi_health_record *self, uint32_t sender, const
  * Returns true if the node must stop: the enquiry has P2PI_FLAG_STOP, and comes from the key of this node.
  */
 bool p2pi_health_record_enquiry(p2pi_health_record *self, const p2pi_header *header);
+/** Returns true until the enquiries that were announced before the end are due (p2p_swarm_watch). NULL gives false. */
+bool p2pi_health_record_is_watched(const p2pi_health_record *self);
 /** As p2pi_health_record_report, but passes a converged model in continuous mode to on_model. */
 void p2pi_health_record_check(p2pi_health_record *self, p2p_report *report, p2p_statistics *statistics);
 
