@@ -26,11 +26,11 @@ def wait_for(condition):
 class Process(subprocess.Popen):
     """The tool, with its output in a file. It yields the processor to the browser."""
 
-    def __init__(self, arguments, log, **environment):
+    def __init__(self, arguments, log, within=(), **environment):
         self.log = log
         with open(log, "w") as out:
             super().__init__(
-                ["nice", "-n3", os.environ["P2POPT"], *shlex.split(arguments)],
+                [*within, "nice", "-n3", os.environ["P2POPT"], *shlex.split(arguments)],
                 stdin=subprocess.DEVNULL,
                 stdout=out,
                 stderr=out,
@@ -64,6 +64,7 @@ class TerminalProcess(Process):
             stdin=slave,
             stdout=slave,
             stderr=slave,
+            env={**os.environ, "COLUMNS": "1000"},  # no line is wrapped
         )
 
     def output(self):
