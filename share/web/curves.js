@@ -112,10 +112,12 @@ function draw(chart) {
 }
 
 // A run without a point at the selected place shows its last point before that place.
+// A name that is written from right to left would draw the digits of the number into itself, so it is isolated.
 function showReadings(chart) {
   const pointOf = run => selected === null ? run.latest : run.points.findLast(p => p[axis] <= places[selected]);
   const reading = ({ run, key, name, tone }) =>
-    element('span', `mark ${tone}${run.dashed ? ' dashed' : ''}`, `${name} `, element('b', key, chart.format(pointOf(run)?.[key])));
+    element('span', `mark ${tone}${run.dashed ? ' dashed' : ''}`, element('bdi', '', name), ' ',
+            element('b', key, chart.format(pointOf(run)?.[key])));
 
   setText(chart.place, selected === null ? '' : AXES[axis].place(places[selected]));
   chart.readings.replaceChildren(...chart.lines.map(reading));

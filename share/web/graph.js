@@ -7,7 +7,7 @@ const STATES = { running: 'running', connecting: 'connecting', failed: 'failed',
 const DRAWN_MAX = 6000, PLATE = { width: 78, height: 20 };
 
 const svg = byId('graph');
-const layers = Object.fromEntries(['edges', 'plates', 'rates', 'nodes', 'ranks', 'halo']
+const layers = Object.fromEntries(['edges', 'plates', 'rates', 'nodes', 'ranks', 'cuts', 'halo']
   .map(n => [n, d3.select(svg).append('g')]));
 let run, place, layout, selected = 0;
 
@@ -16,6 +16,7 @@ const isOnStandby = edge => edge.state === 'standby';
 const touches = edge => edge.i === selected || edge.j === selected;
 const siteName = label => label.match(/\((.*)\)$/)?.[1];
 const attacks = rank => run.about.attackers.includes(rank);
+const isCutBack = rank => run.shares.some(site => site.rank === rank && site.cut_back);
 const load = edge => isDown(edge) || !known(edge.forth) ? NaN : edge.forth + edge.back;
 const nodeRadius = () => Math.min(20, 0.28 * layout.spacing);
 
@@ -81,6 +82,8 @@ function drawNodes() {
 
   join(layers.nodes, 'rect', ranks)
     .attr({ class: i => `node ${run.nodes[i].state}${attacks(i) ? ' attacker' : ''}`, ...shape(r) });
+  join(layers.cuts, 'rect', run.shares.filter(site => site.cut_back).map(site => site.rank))
+    .attr({ class: 'cut', ...shape(r + Math.min(7, r)) });
   join(layers.halo, 'rect', [selected]).attr({ class: 'halo', ...shape(r + Math.min(3.5, r)) });
   join(layers.ranks, 'text', r >= (run.nodes.length > 100 ? 14 : 9) ? ranks : [])
     .attr({ class: i => `rank ${run.nodes[i].state}`, x, y, 'font-size': Math.max(9, 0.7 * r) }).text(i => i);
@@ -98,7 +101,7 @@ function rowsOf(edge) {
 function showSelection() {
   const node = run.nodes[selected];
   const facts = [siteName(run.about.labels[selected]), STATES[node.state], known(node.round) && `round ${count(node.round)}`, run.about.names[selected],
-                 attacks(selected) && 'simulated attacker'];
+                 attacks(selected) && 'simulated attacker', isCutBack(selected) && 'cut back by the aggregator'];
 
   setText(byId('node'), facts.filter(Boolean).join(' · '));
   byId('edges').replaceChildren(...run.edges.filter(touches).flatMap(rowsOf));

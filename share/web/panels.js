@@ -5,12 +5,12 @@ import { byId, bytes, count, duration, element, known, percent, plural, real, se
 const LINES_MAX = 500;
 const PARTS = { gradient: 'Gradient', encoding: 'Encoding', waiting: 'Waiting' };
 
-let labels = [];
+let labels = [], shownSummary;
 
 const isSimulated = about => about.transport?.startsWith('sim');
 
 export function showSettings(about) {
-  const keys = ['method', 'compressor', 'aggregator', 'attack', 'topology', 'problem', 'data', 'transport']
+  const keys = ['method', 'compressor', 'aggregator', 'attack', 'topology', 'problem', 'data', 'transport', 'output']
     .filter(key => about[key] && (about[key] !== 'mean' || about.attack));
   const scope = { run: 'Mean model', node: `Node ${about.rank}`, status: 'Mean of the nodes' };
 
@@ -20,14 +20,28 @@ export function showSettings(about) {
   byId('settings').replaceChildren(...keys.map(key => element('div', '', element('dt', '', key), element('dd', '', about[key]))));
 }
 
+// The fields are those of the terminal. They are replaced only if they change, so that the reader can select them.
+export function showSummary({ summary }) {
+  const fields = summary?.fields ?? [], card = byId('summary'), text = JSON.stringify(summary);
+  const isProblem = label => label === 'Error' || (label === 'Result files' && summary.written === false) ||
+    (['Status', 'Verdict'].includes(label) && summary.tone === 'bad');
+  const row = ([label, value]) => element('div', isProblem(label) ? 'error' : '', element('dt', '', label), element('dd', '', value));
+
+  card.hidden = fields.length === 0;
+  if (text !== shownSummary)
+    card.replaceChildren(...fields.map(row));
+  shownSummary = text;
+}
+
 function figure([id, name, number, note]) {
   const value = Object.assign(element('dd', 'number', number), { id });
   return element('div', '', element('dt', '', name), value, element('dd', 'note', note || ''));
 }
 
-export function showFigures({ about, nodes, latest: p }) {
+export function showFigures({ about, nodes, latest, summary }) {
+  const p = { ...latest, ...summary?.figures };
   const round = d3.max([p.round, d3.min(nodes, node => node.state === 'running' ? node.round : undefined)]);
-  const goal = about.tolerance !== '0' ? `tolerance ${about.tolerance}` : 'no tolerance';
+  const goal = { 0: 'no tolerance', auto: 'automatic tolerance' }[about.tolerance] ?? `tolerance ${about.tolerance}`;
   const held = (value, format) => known(value) ? `validation ${format(value)}` : 'training';
 
   byId('figures').replaceChildren(...[

@@ -22,8 +22,9 @@ function named(runs) {
 
 function rowOf(run, columns) {
   const { missing } = run.latest;
+  const problems = [run.failed && 'the run failed', missing > 0 && `${plural(missing, 'node')} missing at the end`];
   const name = element('div', 'name', element('h3', `mark ${run.tone}${run.dashed ? ' dashed' : ''}`, run.heading),
-                       element('p', 'absence', missing > 0 ? `${plural(missing, 'node')} missing at the end` : ''));
+                       element('p', 'absence', problems.filter(Boolean).join('; ')));
   const figure = ([key, title, format]) => element('div', '', element('dt', '', title), element('dd', key, format(run.latest[key])));
 
   return element('div', 'run', name, element('dl', '', ...columns.map(figure)));
@@ -31,6 +32,8 @@ function rowOf(run, columns) {
 
 export function showRuns(about) {
   const runs = named(about.runs), incomplete = runs.filter(run => run.latest.missing > 0).length;
+  const failed = runs.filter(run => run.failed).length;
+  const problems = [failed > 0 && `${plural(failed, 'run')} failed`, incomplete > 0 && `Nodes missing in ${plural(incomplete, 'run')}`];
   const columns = COLUMNS.filter(([key]) => runs.some(run => known(run.latest[key]) && (key !== 'seconds' || run.latest[key] > 0)));
 
   for (const id of ['stop', 'settings', 'figures', 'swarm', 'times', 'journal'])
@@ -40,8 +43,8 @@ export function showRuns(about) {
   setText(byId('command'), about.command);
   byId('state').className = 'mark over';
   setText(byId('state'), plural(runs.length, 'run'));
-  byId('missing').hidden = incomplete === 0;
-  setText(byId('missing'), `Nodes missing in ${plural(incomplete, 'run')}`);
+  byId('missing').hidden = incomplete + failed === 0;
+  setText(byId('missing'), problems.filter(Boolean).join(' · '));
   byId('runs').hidden = false;
   byId('runs').replaceChildren(...runs.map(run => rowOf(run, columns)));
   showCurves({ about, runs });

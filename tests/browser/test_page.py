@@ -3,13 +3,17 @@ import json
 import os
 import re
 import signal
+import time
 from pathlib import Path
+from urllib.request import urlopen
 
+import numpy
 import pytest
-from conftest import TIMEOUT, wait_for
+from conftest import TIMEOUT, free_ports, wait_for
 from selenium.webdriver import ActionChains, Keys
 
 HEART = "--data sample:heart --shard shuffled:validation=20% --problem logistic:lambda=1e-3 --quiet --output out"
+GREEN = "rgb(31, 125, 100)"
 UNITS = {
     "": 1,
     "%": 0.01,
@@ -74,7 +78,7 @@ class Page:
         return self.browser.execute_script(Path(__file__).with_name("overlaps.js").read_text())
 
     def check_layout(self, name):
-        for width, scheme in (400, "light"), (400, "dark"), (1400, "dark"), (1400, "light"):
+        for width, scheme in (375, "light"), (375, "dark"), (1400, "dark"), (1400, "light"):
             self.emulate(width, scheme)
             if "SCREENSHOTS" in os.environ:
                 self.emulate(width, scheme, self.browser.execute_script("return document.body.offsetHeight"))
@@ -82,6 +86,17 @@ class Page:
             red = self.element("body").value_of_css_property("background-color")[5:].split(",")[0]
             assert (int(red) < 128) == (scheme == "dark")
             assert self.overlaps() == []
+
+    def summary(self):
+        return dict(zip(self.texts("#summary dt"), self.texts("#summary dd")))
+
+    def check_summary(self, process):
+        """The page has the fields that the command has printed, from Status to the last one, in their order."""
+        output = re.sub(r"\x1b\[[\d;]*\w|\r", "", process.output())
+        shown = [
+            f"{label:16}{text}\n" for label, text in self.summary().items() if label not in ("Result files", "Error")
+        ]
+        assert shown[0].startswith("Status") and "".join(shown) in output
 
     def check_curves(self, line):
         line = {key.removeprefix("local_"): value for key, value in line.items()}
@@ -106,12 +121,13 @@ def lines_of(path):
     return [json.loads(line) for line in Path(path).read_text().splitlines()]
 
 
-def finish(start, page, arguments):
+def finish(start, page, arguments, state="Finished", status=0):
     """At a terminal, a run that has ended waits for the browser."""
     run = start(f"run --web {arguments}", terminal=True)
     run.find("the run has ended")
-    page.open(run, "All rounds completed")
-    assert run.wait(TIMEOUT) == 0
+    page.open(run, state)
+    assert run.wait(TIMEOUT) == status
+    return run
 
 
 def test_the_page_writes_units_as_the_library_does(start, page):
@@ -156,6 +172,104 @@ def test_the_button_stops_a_run_and_the_numbers_are_those_of_its_file(start, pag
     page.check_curves(last)
     assert page.number("#parts .gradient + td") > 0 and page.number("#parts .encoding + td") > 0
     assert not page.element("#stop").is_enabled()
+    page.check_summary(run)
+    assert page.summary()["Result files"] == "out: model.json, run.jsonl, solution.npy"
+
+
+@pytest.mark.parametrize(
+    "arguments, state, status",
+    [
+        ("--method dgd --rounds 100 --tolerance 1e-8", "Not converged", 1),
+        ("--method dgd --rounds 100 --attack sign-flip:scale=5@3", "Not converged", 1),
+        ("--method dgd --rounds 100 --tolerance 1e-8 --json", "Not converged", 1),
+        ("--method dgd:step=1e30 --problem least-squares", "Failed", 1),
+    ],
+)
+def test_a_bad_run_does_not_look_like_a_good_one(start, page, arguments, state, status):
+    """Each run ends before a browser comes, and waits for one."""
+    run = finish(start, page, f"--nodes 4 --transport sim --data sample:heart --quiet {arguments}", state, status)
+    assert page.texts("#state.failed") == [state]
+    assert page.summary()["Result files"] == "none, because --output was not given"
+    if state == "Failed":
+        assert page.summary()["Error"] in run.output()
+    elif "--json" not in arguments:
+        page.check_summary(run)
+        assert page.element(".node.ended").value_of_css_property("fill") != GREEN
+
+
+def test_the_figures_of_a_converged_run_are_those_of_its_summary(start, page):
+    run = finish(start, page, f"--nodes 4 --transport sim:latency=0.02 {HEART}", "Converged")
+    page.check_summary(run)
+    assert page.element(".node.ended").value_of_css_property("fill") == GREEN
+    assert f"({page.texts('#seconds')[0]} simulated)" in page.summary()["Status"]
+    assert page.texts("#gap + .note") == ["automatic tolerance"]
+    page.check_layout("converged")
+
+
+def test_a_rounding_error_is_no_negative_suboptimality(start, page):
+    """The second run is given a minimiser that is 1e-7 off, whose objective is too high by some units in the last place."""
+    arguments = f"--nodes 2 --transport sim --method nids --rounds 3000 --tolerance 0 {HEART}"
+    assert start(f"run {arguments}").wait(TIMEOUT) == 0
+    x = numpy.load("out/solution.npy")
+    x[1] += 1e-7
+    numpy.save("near.npy", x)
+    finish(start, page, f"{arguments} --force --optimum near.npy")
+    assert lines_of("out/run.jsonl")[-1]["gap"] < 0
+    assert page.texts("#gap") == page.texts(".readings .gap") == ["0"]
+
+
+def test_a_result_that_is_not_written_is_reported(start, page):
+    run = start(
+        f"run --web --nodes 2 --method dgd --rounds 100000000 --tolerance 0 --transport sim {HEART} -o '<i>out'"
+    )
+    page.open(run, "Running")
+    Path("<i>out").rename("moved")
+    page.element("#stop").click()
+    assert "will be written to <i>out" in page.texts("#consequence")[0]
+    page.element("#confirm").click()
+    page.expect("#state.failed", "Stopped")
+    assert run.wait(TIMEOUT) == 1
+    assert page.summary()["Result files"] == "not written to <i>out"
+    assert "cannot be written" in page.summary()["Error"] and page.summary()["Error"] in run.output()
+    page.check_layout("unwritten")
+
+
+def test_the_page_outlives_its_run(start, page):
+    """The run is killed while the dialog is open. Then plot takes over its address."""
+    assert start(f"run --nodes 2 --rounds 20 --tolerance 0 --transport sim {HEART}").wait(TIMEOUT) == 0
+    address, token = f"--web {free_ports(1)[0]}", {"P2POPT_WEB_TOKEN": "0123456789abcdef"}
+    endless = "--nodes 2 --method dgd --rounds 100000000 --tolerance 0 --transport sim --data sample:heart"
+    run = start(f"run {address} {endless} --report-every 100", **token)
+    page.open(run, "Running")
+    page.expect("#chart-loss", "training")
+    page.element("#stop").click()
+    assert "No result will be written" in page.texts("#consequence")[0]
+    run.kill()
+    run.wait(TIMEOUT)
+    page.expect("#state", "Disconnected")
+    assert page.texts("dialog") == [] and page.texts("#states button") == ["2 unknown"]
+    start(f"plot {address} out", **token)
+    page.expect("#state", "1 run")
+    assert page.texts("#chart-objective .readings bdi") == ["out"] and page.texts("#chart-loss") == []
+
+
+def test_the_page_marks_the_nodes_that_are_cut_back(start, page):
+    """The longest gradient is clipped. A flipped one has an honest length, unless it is also scaled."""
+    robust = "--nodes 4 --transport sim --data sample:heart --quiet --max-byzantine 1 --rounds 60 --output out"
+    for scale in 1, 100:
+        run = start(f"run --web {robust} --force --attack sign-flip:scale={scale}@3", terminal=True)
+        run.find("the run has ended")
+        page.open(run, "Finished")
+        run.wait(TIMEOUT)
+        page.check_summary(run)
+        clipped = [site["clipped"] for site in json.loads(Path("out/model.json").read_text())["sites"]]
+        cut = [rank for rank in range(4) if clipped[rank] > 0.5]
+        assert (3 in cut) == (scale == 100)
+        assert page.texts("#sites .cause") == [f"{100 * clipped[rank]:.1f} %" for rank in cut]
+        assert len(page.texts("#graph .cut")) == len(cut)
+        assert ("attack by node 3 is not cut back" in page.texts("#cut-back")[0]) == (scale == 1)
+        page.check_layout(f"cut-{scale}")
+    assert page.texts("#cut-back") == ["The aggregator cuts back node 3."]
 
 
 def test_the_page_names_the_attack_and_has_the_shares_of_the_model(start, page):
@@ -163,7 +277,7 @@ def test_the_page_names_the_attack_and_has_the_shares_of_the_model(start, page):
     finish(start, page, f"--nodes 6 --rounds 40 --tolerance 0 --transport sim {rule} {HEART}")
     assert {"nnm|trimmed-mean", "sign-flip:scale=5@3"} <= set(page.texts("#settings dd"))
     assert len(page.texts(".node.attacker")) == 1
-    assert page.texts("#sites .attacker td")[0] == "node 3 simulated attacker"
+    assert page.texts("#sites .attacker td")[0].startswith("node 3 simulated attacker")
     sites = json.loads(Path("out/model.json").read_text())["sites"]
     for column, key in enumerate(["weight", "share", "clipped", "rejected"], 3):
         assert page.texts(f"#sites td:nth-child({column})") == [f"{100 * site[key]:.1f} %" for site in sites]
@@ -241,7 +355,7 @@ def check_marks(page, chart, lines, last):
 
 
 def test_a_live_run_marks_a_failure_and_a_return(start, page):
-    finish(start, page, f"{CHURN} --rounds 600 --tolerance 0 {HEART}")
+    finish(start, page, f"{CHURN} --rounds 600 --tolerance 0 {HEART}", "Partial")
     check_marks(page, "#chart-gap", lines_of("out/run.jsonl"), 600)
     assert page.texts("#missing") == []
     page.check_layout("marks")
@@ -288,6 +402,19 @@ def test_finished_runs_are_overlaid(start, page):
     page.expect("#chart-gap .dygraph-axis-label-x", "kB")
 
 
+def test_finished_runs_show_a_failure_and_labels_from_right_to_left(start, page):
+    common = "--nodes 2 --transport sim --data sample:heart --problem least-squares --report-every 1 --tolerance 0"
+    assert start(f"run {common} --method dgd --rounds 20 --output good").wait(TIMEOUT) == 0
+    assert start(f"run {common} --method dgd:step=10 --output bad").wait(TIMEOUT) == 1
+    page.open(
+        start("plot --web good bad --legend \u05e9\u05dc\u05d5\u05dd --legend \u0633\u0644\u0627\u0645"), "2 runs"
+    )
+    assert page.texts("#missing") == ["1 run failed"] and page.texts(".absence") == ["", "the run failed"]
+    for reading in page.browser.find_elements("css selector", "#chart-consensus .readings > span"):
+        label, number = (reading.find_element("css selector", tag).rect for tag in ("bdi", "b"))
+        assert label["x"] + label["width"] <= number["x"]
+
+
 @pytest.mark.parametrize("losses", [(1.7e308, -1.7e308), (1e-321, 1e-321)])
 def test_extreme_numbers_do_not_stop_the_page(start, page, losses):
     """The files of finished runs reach the charts by the same path as the numbers that a member reports."""
@@ -323,6 +450,8 @@ def test_a_node_shows_the_swarm_and_stops_by_keyboard(node, page):
     last = lines_of("out/node-0.jsonl")[-1]
     assert page.number("#round") == last["round"]
     page.check_curves(last)
+    page.check_summary(nodes[0])
+    assert page.summary()["Result files"] == "out: model.json, node-0.jsonl, node-0.npy"
     assert f"validation loss {last['validation_loss']:.3g}" in nodes[0].output()
     assert all(
         line["absent"] == 0 for line in lines_of("out/node-0.jsonl")[:-1]
@@ -347,10 +476,75 @@ def test_status_shows_a_failed_node_and_stops_the_others(start, node, page):
     assert page.texts("#log .notice") == []
     page.check_layout("status")
     page.stop()
+    page.expect("#state", "Stopped")
     assert [n.wait(TIMEOUT) for n in nodes[:2]] == [0, 0]
     status.send_signal(signal.SIGTERM)
     page.expect("#state", "Disconnected")
     assert status.wait(TIMEOUT) == 0
+
+
+def test_status_survives_a_restart_and_stops_without_its_own_node(start, node, page):
+    """The page uses the key of node 1, which is killed twice. The folder also has the key of node 2."""
+    Path("swarm/node-0.cert_secret").rename("elsewhere.cert_secret")
+    nodes = [node(0, "--allow-missing --key elsewhere.cert_secret"), *(node(k, "--allow-missing") for k in (1, 2))]
+    status = start("status --web swarm/swarm.yaml")
+    status.find("using swarm/node-1.cert_secret")
+    page.open(status, "Running")
+    page.expect(".rate:nth-child(3)", "bit/s")
+    nodes[1].kill()
+    nodes[1].wait(TIMEOUT)
+    nodes[1] = node(1, "--allow-missing")
+    back = int(nodes[2].find(r"node 1 is back from round (\d+)")[1])
+    wait_for(lambda: page.number("#round") > back)
+    nodes[1].kill()
+    page.stop()
+    page.expect("#state", "Stopped")
+    page.expect("#missing", "1 of 3 nodes missing")
+    assert [nodes[k].wait(TIMEOUT) for k in (0, 2)] == [0, 0]
+    with urlopen(status.url.replace("/?", "/events?")) as events:
+        points = json.loads(events.readline().removeprefix(b"data: "))["points"]
+    for key in "seconds", "bytes_per_node":
+        assert [point[key] for point in points] == sorted(point[key] for point in points)
+
+
+def test_status_shows_how_the_nodes_ended(start, node, page):
+    """The page is open before the nodes start. They miss their tolerance, and in a second run they are all killed."""
+    path = Path("swarm/swarm.yaml")
+    endless = path.read_text()
+    path.write_text(re.sub(r"(?m)^tolerance:.*", "tolerance: 1e-12", endless.replace("100000000", "3000")))
+    page.open(start("status --web swarm/swarm.yaml"), "No node is replying")
+    warnings = page.texts("#log .warning")
+    nodes = [node(rank) for rank in range(3)]
+    page.expect("#state.failed", "Not converged")
+    assert [n.wait(TIMEOUT) for n in nodes] == [1, 1, 1]
+    time.sleep(5)  # an enquiry to each node expires, which must change nothing
+    assert page.texts("#states button") == ["3 ended"] and page.texts("#missing") == []
+    assert page.texts("#log .warning") == warnings and page.number("#round") == 3000
+    assert page.summary()["Reported by"] == "node 1" and page.texts("#edges .mark") == ["ended", "ended"]
+    assert all(f"{label:16}{page.summary()[label]}\n" in nodes[1].output() for label in ("Status", "Verdict"))
+    page.check_layout("status-ended")
+
+    path.write_text(endless)
+    nodes = [node(rank) for rank in range(3)]
+    page.expect("#states", "3 running")
+    assert page.summary() == {}
+    for n in nodes:
+        n.kill()
+    page.expect("#state", "No node is replying")
+
+
+def test_a_long_name_leaves_the_shares_readable(node, page):
+    path = Path("swarm/swarm.yaml")
+    settings = re.sub(
+        r"(?m)^(method|aggregator):.*\n", "", path.read_text().replace("name: ulm", "name: universitaetsklinikum")
+    )
+    path.write_text(f"method: robust-gossip\naggregator: trimmed-mean\n{settings}")
+    nodes = [node(0, "--web"), node(1), node(2)]
+    page.open(nodes[0], "Running")
+    page.expect("#sites", "universitaetsklinikum")
+    page.stop()
+    page.expect("#state", "Stopped")
+    page.check_layout("long-name")
 
 
 def test_text_of_a_peer_is_no_markup(node, page):

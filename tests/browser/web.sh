@@ -1,9 +1,9 @@
 #!/bin/sh
 # The web page in Chromium, and its server. Arguments go to pytest. With SCREENSHOTS=FOLDER, the tests save pictures.
-"${PYTHON:-false}" -c 'import pytest, selenium' 2>/dev/null || PYTHON=/usr/bin/python3
-if [ "$PYTHON" = : ] || ! "$PYTHON" -c 'import pytest, selenium' 2>/dev/null || ! command -v chromedriver >/dev/null ||
+"${PYTHON:-false}" -c 'import numpy, pytest, selenium' 2>/dev/null || PYTHON=/usr/bin/python3
+if [ "$PYTHON" = : ] || ! "$PYTHON" -c 'import numpy, pytest, selenium' 2>/dev/null || ! command -v chromedriver >/dev/null ||
     ! [ -d /usr/share/javascript/d3 ] || ! [ -d /usr/share/javascript/dygraphs ]; then
-    echo "1..0 # SKIP needs pytest, selenium, chromedriver, libjs-d3 and libjs-dygraphs"
+    echo "1..0 # SKIP needs numpy, pytest, selenium, chromedriver, libjs-d3 and libjs-dygraphs"
     exit 0
 fi
 export PYTHONPATH="$SRCDIR/tests/lib" PYTHONDONTWRITEBYTECODE=1

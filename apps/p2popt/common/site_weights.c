@@ -2,6 +2,7 @@
 #include "common/site_weights.h"
 
 #include <math.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 enum { LISTED_MAX = 32 };
@@ -25,28 +26,29 @@ site_weights_clear(site_weights *self)
     *self = (site_weights){ 0 };
 }
 
-void
-site_weights_print(const site_weights *self, FILE *out)
+site_weights_text
+site_weights_describe(const site_weights *self)
 {
+    site_weights_text text;
     double least = 1, most = 0;
+    int used = 0;
 
-    if (self->count == 0)
-        return;
     for (size_t rank = 0; rank < self->count; rank++) {
         least = fmin(least, self->of[rank]);
         most = fmax(most, self->of[rank]);
     }
     if (least == most)
-        fputs("equal", out);
-    else if (self->count > LISTED_MAX)
-        fprintf(out, "from %.3g to %.3g", least, most);
+        return (site_weights_text){ "equal" };
+    if (self->count > LISTED_MAX)
+        used = snprintf(text.s, sizeof text.s, "from %.3g to %.3g", least, most);
     else
         for (size_t rank = 0; rank < self->count; rank++)
-            fprintf(out, "%s%.3g", rank > 0 ? " " : "", self->of[rank]);
-    if (least < most)
-        fprintf(out, ", based on their row counts; any %zu hold%s at most a third", self->tolerated,
-                self->tolerated > 1 ? "" : "s");
-    fputc('\n', out);
+            used +=
+                snprintf(text.s + used, sizeof text.s - (size_t)used, "%s%.3g", rank > 0 ? " " : "", self->of[rank]);
+    snprintf(text.s + used, sizeof text.s - (size_t)used,
+             ", based on their row counts; any %zu hold%s at most a third", self->tolerated,
+             self->tolerated > 1 ? "" : "s");
+    return text;
 }
 
 json_t *

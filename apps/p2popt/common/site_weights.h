@@ -4,7 +4,6 @@
 
 #include <jansson.h>
 #include <p2popt/internal/all.h>
-#include <stdio.h>
 
 typedef struct {
     size_t count;     /* 0: max-byzantine is not set */
@@ -16,8 +15,12 @@ typedef struct {
 p2p_status site_weights_find(site_weights *out, const p2p_swarm *swarm, const p2p_problem *problem, size_t nodes);
 void site_weights_clear(site_weights *self);
 
-/** Print the weights and a newline, after a label printed by the caller. */
-void site_weights_print(const site_weights *self, FILE *out);
+typedef struct {
+    char s[512];
+} site_weights_text;
+
+/** Describe the weights in one line. There must be at least one. */
+site_weights_text site_weights_describe(const site_weights *self);
 /** Returns an array, or null. */
 json_t *site_weights_json(const site_weights *self);
 

@@ -72,16 +72,17 @@ status_style(const summary_run *run)
     return run->outcome == P2P_CONVERGED ? STYLE_GOOD : STYLE_PLAIN;
 }
 
-static void
-print_status(const summary_run *run)
+void
+summary_print_status(const summary_run *run)
 {
     const char *word = status_word(run), *outcome = p2p_outcome_name(run->outcome);
     const bool adds_outcome = run->end != P2P_END_FAILED && strcmp(word, outcome) != 0;
+    char rest[160];
 
-    summary_field("Status", "%s%s%s after %u round%s (%s%s)%s%s", terminal_colour(stdout, status_style(run)), word,
-                  terminal_colour(stdout, STYLE_PLAIN), (unsigned)run->rounds, plural(run->rounds),
-                  p2p_quantity_format(P2P_TIME, run->seconds).s, run->is_simulated ? " simulated" : "",
-                  adds_outcome ? "; " : "", adds_outcome ? outcome : "");
+    snprintf(rest, sizeof rest, " after %u round%s (%s%s)%s%s", (unsigned)run->rounds, plural(run->rounds),
+             p2p_quantity_format(P2P_TIME, run->seconds).s, run->is_simulated ? " simulated" : "",
+             adds_outcome ? "; " : "", adds_outcome ? outcome : "");
+    summary_status_field(word, status_style(run), rest);
 }
 
 void
@@ -93,7 +94,7 @@ summary_print_run(const summary_run *run)
     const char *directions = p2p_swarm_two_way_topology(swarm) != NULL ? " (used in both directions)" : "";
     char method[1024];
 
-    print_status(run);
+    summary_print_status(run);
     if (run->dim > 0)
         summary_field("Problem", "%s, %zu parameter%s", p2p_swarm_get(swarm, "problem"), run->dim, plural(run->dim));
     else

@@ -39,6 +39,8 @@ void summary_note_validation(summary_validation *self, uint32_t round, double lo
 void summary_print_overfitting(const summary_validation *self);
 /** Print the field Minibatches, unless both counts are 0. */
 void summary_print_minibatches(uint64_t skipped, uint64_t clipped);
+/** Print the field Status, which uses neither the swarm nor its settings. */
+void summary_print_status(const summary_run *run);
 /** Print the fields that begin every summary: Status, Problem, Network and Method. */
 void summary_print_run(const summary_run *run);
 /** Print the field Verdict, unless it would only repeat the outcome. */

@@ -1,12 +1,15 @@
 /* One line of a summary: a label, and a value that starts in a fixed column. */
 #include "common/summary_field.h"
 
-#include "common/terminal.h"
+#include "common/json_number.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 
 enum { VALUE_COLUMN = 16 };
+
+static _Thread_local bool is_capturing;
+static _Thread_local json_t *captured;
 
 void
 summary_field(const char *label, const char *format, ...)
@@ -17,11 +20,37 @@ summary_field(const char *label, const char *format, ...)
     va_start(args, format);
     vsnprintf(text, sizeof text, format, args);
     va_end(args);
-    terminal_field(stdout, VALUE_COLUMN, label, "%s", text);
+    if (is_capturing)
+        json_array_append_new(json_object_get(captured, "fields"), json_pack("[s, o]", label, json_text(text)));
+    else
+        terminal_field(stdout, VALUE_COLUMN, label, "%s", text);
 }
 
 void
-summary_begin_field(const char *label)
+summary_status_field(const char *word, terminal_style style, const char *rest)
 {
-    printf("%-*s", VALUE_COLUMN, label);
+    static const char *const tones[] = { [STYLE_PLAIN] = "plain", [STYLE_GOOD] = "good", [STYLE_ERROR] = "bad" };
+
+    if (!is_capturing) {
+        summary_field("Status", "%s%s%s%s", terminal_colour(stdout, style), word,
+                      terminal_colour(stdout, STYLE_PLAIN), rest);
+        return;
+    }
+    json_object_set_new(captured, "status", json_string(word));
+    json_object_set_new(captured, "tone", json_string(tones[style]));
+    summary_field("Status", "%s%s", word, rest);
+}
+
+void
+summary_capture_begin(void)
+{
+    is_capturing = true;
+    captured = json_pack("{s:[]}", "fields");
+}
+
+json_t *
+summary_capture_end(void)
+{
+    is_capturing = false;
+    return captured;
 }

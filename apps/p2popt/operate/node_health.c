@@ -274,6 +274,7 @@ node_health_parse(const char *text, p2p_health *health, p2p_statistics *statisti
     }
     shares[0] = parse_share(object);
     health->running = strcmp(state, "running") == 0;
+    health->end = strcmp(state, "ended") == 0 ? P2P_END_STOPPED : P2P_END_NONE; /* the state does not say why */
     parse_measurements(object, health, statistics);
     json_decref(object);
     return valid ? P2P_OK

@@ -158,3 +158,19 @@ node_print_summary(const node_outcome *o, bool has_failed)
     slow_links_print(&o->slow, o->swarm);
     site_shares_print(&o->shares, &verdict);
 }
+
+/* The reason for a failure stays at its site, because it may quote the data. */
+json_t *
+node_public_summary(p2p_node *node, const p2p_report *last)
+{
+    const p2p_verdict_record verdict = p2p_node_record(node);
+
+    summary_capture_begin();
+    summary_print_status(&(summary_run){ .end = p2p_node_end(node),
+                                         .outcome = verdict.outcome,
+                                         .rounds = last->round,
+                                         .seconds = last->statistics->seconds });
+    if (p2p_node_end(node) != P2P_END_FAILED)
+        summary_print_verdict(&verdict);
+    return summary_capture_end();
+}

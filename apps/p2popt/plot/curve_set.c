@@ -148,6 +148,12 @@ close_input(input *in, p2p_status st)
 
 /* ---- runs */
 
+static bool
+is_of_failed_run(const char *path)
+{
+    return fnmatch("*.jsonl.failed", path, 0) == 0;
+}
+
 static p2p_status
 read_rounds(curve_set *self, input *in, const char *label)
 {
@@ -164,6 +170,7 @@ read_rounds(curve_set *self, input *in, const char *label)
                                             : "");
         P2P_TRY(add_sample(c, sample));
     } while (next_line(in));
+    c->has_failed = is_of_failed_run(in->path);
     return P2P_OK;
 }
 
@@ -194,7 +201,8 @@ read_folder(curve_set *self, const char *folder)
         count > 0 ? P2P_OK : p2p_fail(P2P_EIO, "%s: expected a folder with run.jsonl or node-I.jsonl", folder);
     char path[PATH_SIZE], label[PATH_SIZE];
 
-    snprintf(label, sizeof label, "%.*s", length, folder);
+    snprintf(label, sizeof label, "%.*s%s", length, folder,
+             count == 1 && is_of_failed_run(files[0]->d_name) ? " (failed)" : "");
     for (int i = 0; i < count; i++) {
         snprintf(path, sizeof path, "%.*s/%s", length, folder, files[i]->d_name);
         if (st == P2P_OK)

@@ -52,6 +52,7 @@ typedef struct {
     curve_keys keys;
     curve_sample *samples;
     size_t count;
+    bool has_failed; /* the run has ended with an error */
 } curve;
 
 /** Returns the failure or rejoin that first appears in sample i. */

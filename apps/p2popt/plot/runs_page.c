@@ -35,7 +35,8 @@ run_json(const curve *c, const char *label)
             json_array_append_new(marks, json_pack("{s:s, s:o}", "event", plot_event_names[event], "point",
                                                    point_json(&c->samples[i])));
     }
-    return json_pack("{s:o, s:o, s:o}", "label", json_text(label), "points", points, "marks", marks);
+    return json_pack("{s:o, s:b, s:o, s:o}", "label", json_text(label), "failed", c->has_failed, "points", points,
+                     "marks", marks);
 }
 
 static size_t

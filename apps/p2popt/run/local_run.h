@@ -34,7 +34,8 @@ typedef struct {
     summary_validation validation;
     uint64_t skipped, clipped; /* minibatch gradients, from the final reports */
     web_page page;
-    p2p_end end; /* for the page */
+    p2p_end end;    /* for the page */
+    bool has_saved; /* the model is in the output folder, even if the history is not */
     history_file rounds;
     last_model model;    /* the result if no node finishes the run */
     failed_sites lost;   /* processes that ended without a result */

@@ -60,6 +60,11 @@ int run_certificate_reached(const p2p_verdict_record *verdict, double tolerance)
 /** 1 or 0; -1 if there is no tolerance. */
 int run_reached(const run_outcome *outcome);
 
+/** The gap for a reader: 0 if it is negative only because of rounding errors. */
+double run_shown_gap(double gap, double optimum);
+/** The duration for a reader, which is simulated time in a simulation. */
+double run_shown_seconds(const run_outcome *outcome);
+
 /** The verdict that the summary, --json and model.json report. */
 p2p_verdict_record run_verdict(const run_outcome *outcome);
 /** The member "verdict" of a result. */

@@ -43,15 +43,16 @@ static void
 print_influential_site(const site_shares *self, const p2p_verdict_record *verdict)
 {
     const int rank = p2p_verdict_influential_site(verdict);
+    char name[P2P_TEXT_MAX + 8] = "";
 
     if (rank < 0 || (self->attackers != NULL && self->attackers[rank]))
         return;
-    summary_begin_field("Influence");
-    printf("site %d", rank);
     if (name_of(self, (size_t)rank) != NULL)
-        printf(" (\"%s\")", name_of(self, (size_t)rank));
-    printf(" stands out with %.3g, where 1 is typical; check its labels and units, though it may just differ\n",
-           verdict->influence[rank]);
+        snprintf(name, sizeof name, " (\"%s\")", name_of(self, (size_t)rank));
+    summary_field(
+        "Influence",
+        "site %d%s stands out with %.3g, where 1 is typical; check its labels and units, though it may just differ",
+        rank, name, verdict->influence[rank]);
 }
 
 static bool

@@ -22,6 +22,7 @@ typedef struct {
     bool vi;               /* the field `gap` is the error of a variational inequality */
     json_t *runs;          /* finished runs, as in EVENTS of p2popt-web(7); borrowed. NULL: none */
     const char *attack;    /* of a test, as ATTACK@NODES; else NULL */
+    const char *output;    /* the folder for the result; NULL: none */
 } dashboard_subject;
 
 /** Errors: those of p2p_swarm_topology, and P2P_ENOMEM. */
@@ -39,6 +40,14 @@ void dashboard_point(dashboard *self, json_t *point);
 void dashboard_point_of_means(dashboard *self);
 /** level: as in p2p_log_fn. */
 void dashboard_log(dashboard *self, p2p_log_level level, size_t rank, const char *line);
+/** Log an error that fails the command, and add it to the summary. */
+void dashboard_failure(dashboard *self, const char *message);
+/** Take the result of summary_capture_end, and release it. The page shows it at the end. */
+void dashboard_summary(dashboard *self, json_t *summary);
+/** As swarm_view_end. */
+void dashboard_node_summary(dashboard *self, size_t rank, const json_t *summary);
+/** As swarm_view_replies. */
+bool dashboard_replies(dashboard *self, size_t rank);
 /** The last change. end: a static text, as in --json. */
 void dashboard_end(dashboard *self, const char *end);
 

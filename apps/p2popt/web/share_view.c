@@ -71,6 +71,16 @@ share_view_attackers(const share_view *self)
     return list;
 }
 
+/*
+ * Some rules clip or reject a part of the honest vectors in every round, and the median rejects most entries of all.
+ * So only a site that is affected most of the time counts, and after rejections its share must also be small.
+ */
+static bool
+is_cut_back(const p2p_share *use)
+{
+    return use->clipped > 0.5 || (use->rejected > 0.5 && use->share < use->weight / 2);
+}
+
 json_t *
 share_view_sites(share_view *self)
 {
@@ -79,8 +89,8 @@ share_view_sites(share_view *self)
     json_t *list = json_array();
 
     for (size_t k = 0; k < count; k++) {
-        json_t *site = json_pack("{s:I, s:b}", "rank", (json_int_t)shares[k].rank, "left_out",
-                                 p2p_share_warning(&shares[k], NULL, 0));
+        json_t *site = json_pack("{s:I, s:b, s:b}", "rank", (json_int_t)shares[k].rank, "cut_back",
+                                 is_cut_back(&shares[k].use), "left_out", p2p_share_warning(&shares[k], NULL, 0));
 
         json_add_share(site, &shares[k].use);
         json_array_append_new(list, site);

@@ -21,7 +21,7 @@ void share_view_take(share_view *self, size_t rank, const p2p_report_details *sh
 
 /** The ranks of the nodes that attack. */
 json_t *share_view_attackers(const share_view *self);
-/** An object for each site with a share: rank, weight, share, clipped, rejected and left_out. */
+/** An object for each site with a share: rank, weight, share, clipped, rejected, cut_back and left_out. */
 json_t *share_view_sites(share_view *self);
 
 #endif

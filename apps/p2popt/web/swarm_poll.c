@@ -9,8 +9,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Each thread pauses after an enquiry, so all of them together send at most THREADS enquiries a second. */
+/* Each thread sends at most one enquiry a second, so all of them together send at most THREADS enquiries a second. */
 enum { THREADS = 64, PAUSE_SECONDS = 1, TIMEOUT_SECONDS = 3 };
+/* The pause as a multiple of the time that a reply takes, so that a slow link is asked less often. */
+enum { PAUSE_FACTOR = 5 };
+/* Seconds by which an enquiry may be later than announced. One that the node refuses is repeated after a second. */
+static const double lateness = 2;
 
 typedef struct {
     swarm_poll *poll;
@@ -20,6 +24,8 @@ typedef struct {
 
 typedef struct {
     bool asked, replies;
+    bool has_ended;             /* according to the last reply, so that silence is no failure */
+    double duration;            /* seconds that the last reply took; 0: there was none */
     p2p_neighbour_state *edges; /* in the last reply */
 } asked_node;
 
@@ -68,6 +74,26 @@ show_shares(swarm_poll *self, size_t rank, const p2p_share *uses)
     free(list);
 }
 
+/* For `status`, a node that ends waits for the next enquiry. A node's own page has the verdict already. */
+static double
+announced_seconds(const swarm_poll *self, size_t rank)
+{
+    const double duration = self->nodes[rank].duration, turns = ceil((double)p2p_swarm_size(self->swarm) / THREADS);
+
+    return self->own == NO_RANK ? turns * (fmax(PAUSE_FACTOR * duration, PAUSE_SECONDS) + duration) + lateness : 0;
+}
+
+static void
+show_end(swarm_poll *self, size_t rank, const char *text)
+{
+    json_t *reply = node_health_loads(text);
+
+    dashboard_node_summary(self->board, rank, json_object_get(reply, "summary"));
+    json_decref(reply);
+    if (!self->nodes[rank].has_ended)
+        dashboard_log(self->board, P2P_LOG_NOTICE, rank, "the node has ended");
+}
+
 static p2p_status
 enquire(swarm_poll *self, size_t rank)
 {
@@ -81,14 +107,18 @@ enquire(swarm_poll *self, size_t rank)
     if (neighbours == NULL || uses == NULL)
         st = p2p_fail(P2P_ENOMEM, "no memory for the reply of node %zu", rank);
     else
-        st = p2p_swarm_ask(self->swarm, &self->identity, p2p_swarm_endpoint(self->swarm, rank), TIMEOUT_SECONDS,
-                           &text);
+        st = p2p_swarm_watch(self->swarm, &self->identity, p2p_swarm_endpoint(self->swarm, rank), TIMEOUT_SECONDS,
+                             announced_seconds(self, rank), &text);
     if (st == P2P_OK)
         st = node_health_parse(text, &health, &statistics, neighbours, uses);
     if (st == P2P_OK) {
         dashboard_health(self->board, &health, &statistics, neighbours);
         show_shares(self, rank, uses);
-        log_edges(self, rank, neighbours);
+        if (health.end == P2P_END_NONE)
+            log_edges(self, rank, neighbours);
+        else
+            show_end(self, rank, text);
+        self->nodes[rank].has_ended = health.end != P2P_END_NONE;
     }
     free(text);
     free(neighbours);
@@ -107,8 +137,16 @@ ask(asker *a, size_t rank)
     if (p2p_swarm_endpoint(self->swarm, rank) == NULL) /* its seat was empty when the configuration was read */
         return;
     replies = enquire(self, rank) == P2P_OK;
-    a->pause = replies ? 5 * (monotonic_seconds() - begun) : 0; /* a slow link is asked less often */
-    if (!side_thread_pause(&a->thread, 0))                      /* after the end of the run, silence is no failure */
+    const double duration = monotonic_seconds() - begun;
+
+    /*
+     * One late reply may come from a node that has just started, so a slow link needs two. A silent node is called
+     * without a break, because a short run could fit into one.
+     */
+    a->pause = replies ? fmax(PAUSE_FACTOR * fmin(duration, node->duration), PAUSE_SECONDS)
+                       : fmax(PAUSE_SECONDS - duration, 0);
+    node->duration = replies ? duration : 0;
+    if (!side_thread_pause(&a->thread, 0) || (!replies && node->has_ended)) /* after the end, silence is no failure */
         return;
     if (!replies)
         dashboard_lose(self->board, rank, NODE_SILENT);
@@ -127,10 +165,11 @@ work(void *user)
     size_t rank = (size_t)(a - self->askers);
 
     do {
+        a->pause = PAUSE_SECONDS;
         if (self->own == NO_RANK || (rank != self->own && dashboard_is_watched(self->board)))
             ask(a, rank);
         rank = rank + THREADS < p2p_swarm_size(self->swarm) ? rank + THREADS : rank % THREADS;
-    } while (side_thread_pause(&a->thread, fmax(a->pause, PAUSE_SECONDS)));
+    } while (side_thread_pause(&a->thread, a->pause));
     return NULL;
 }
 

@@ -26,12 +26,15 @@ typedef struct {
     bool settled;                       /* a whole window has passed */
     double gradient, encoding, waiting; /* seconds of a round */
     edge_end *ends;
+    double seconds, bytes; /* totals of all processes of this node */
+    json_t *summary;       /* of a node that has ended; may be NULL */
 } node_view;
 
 struct swarm_view {
     const p2p_topology *topology;
     bool simulated;
     uint64_t records;
+    double bytes_per_node; /* in the last means */
     size_t count;
     node_view nodes[];
 };
@@ -53,8 +56,10 @@ swarm_view_new(const p2p_topology *topology, bool simulated)
 void
 swarm_view_destroy(swarm_view **self)
 {
-    for (size_t i = 0; *self != NULL && i < (*self)->count; i++)
+    for (size_t i = 0; *self != NULL && i < (*self)->count; i++) {
         free((*self)->nodes[i].ends);
+        json_decref((*self)->nodes[i].summary);
+    }
     free(*self);
     *self = NULL;
 }
@@ -116,6 +121,27 @@ advance(node_view *n, bool simulated, double now)
         open_window(n, now);
 }
 
+static bool has_swarm_ended(const swarm_view *self);
+
+/* The records of a run that is over say nothing about the next one. */
+static void
+forget_run(swarm_view *self)
+{
+    self->bytes_per_node = 0;
+    for (node_view *n = self->nodes; n < self->nodes + self->count; n++) {
+        json_decref(n->summary);
+        *n = (node_view){ .silent = true, .ends = n->ends };
+    }
+}
+
+/* A restarted node counts from 0 or from its checkpoint, so only increases are added. */
+static void
+add_to_totals(node_view *n, const p2p_health *health, const p2p_statistics *statistics)
+{
+    n->seconds += fmax(health->uptime - n->last.uptime, 0);
+    n->bytes += fmax((double)statistics->bytes_sent - (double)n->statistics.bytes_sent, 0);
+}
+
 void
 swarm_view_take(swarm_view *self, const p2p_health *health, const p2p_statistics *statistics,
                 const p2p_neighbour *neighbours, double now)
@@ -123,19 +149,53 @@ swarm_view_take(swarm_view *self, const p2p_health *health, const p2p_statistics
     if (health->rank >= self->count || health->neighbours != p2p_topology_at(self->topology, health->rank).degree)
         return;
     node_view *n = &self->nodes[health->rank];
+    const bool starts_again = health->end == P2P_END_NONE && (n->last.end != P2P_END_NONE || !health->running);
+
+    if (starts_again && has_swarm_ended(self))
+        forget_run(self);
+    const bool stays_ended = n->last.end != P2P_END_NONE && health->end != P2P_END_NONE;
     const bool continues =
         n->serial > 0 && n->before.running && health->uptime >= n->last.uptime && health->round >= n->last.round;
 
     n->serial = ++self->records;
     n->silent = n->failed = false;
+    add_to_totals(n, health, statistics);
+    json_decref(n->summary);
+    n->summary = NULL;
     n->last = *health;
     n->statistics = *statistics;
     for (size_t k = 0; k < health->neighbours; k++)
         n->ends[k].last = neighbours[k];
+    if (stays_ended) /* the rates remain those of the last rounds */
+        return;
     if (continues)
         advance(n, self->simulated, now);
     else
         restart(n, now);
+}
+
+void
+swarm_view_end(swarm_view *self, size_t rank, const json_t *summary)
+{
+    node_view *n = &self->nodes[rank];
+    const char *word, *tone, *label, *status, *verdict = NULL;
+
+    if (n->last.end == P2P_END_NONE || json_unpack((json_t *)summary, "{s:s, s:s, s:[[s, s]]}", "status", &word,
+                                                   "tone", &tone, "fields", &label, &status) != 0)
+        return;
+    json_unpack((json_t *)summary, "{s:[[], [s, s]]}", "fields", &label, &verdict);
+    json_decref(n->summary);
+    n->summary = json_pack("{s:s, s:s, s:[[s, s]]}", "status", word, "tone", tone, "fields", "Status", status);
+    if (verdict != NULL)
+        json_array_append_new(json_object_get(n->summary, "fields"), json_pack("[s, s]", "Verdict", verdict));
+    if (strcmp(word, "failed") == 0)
+        n->last.end = P2P_END_FAILED;
+}
+
+bool
+swarm_view_replies(const swarm_view *self, size_t rank)
+{
+    return self->nodes[rank].serial > 0 && self->nodes[rank].last.end == P2P_END_NONE;
 }
 
 void
@@ -201,11 +261,33 @@ seen_in_rounds(const swarm_view *self, uint32_t rank)
     return false;
 }
 
+static bool
+has_replying_neighbour(const swarm_view *self, uint32_t rank)
+{
+    const p2p_neighbourhood near = p2p_topology_at(self->topology, rank);
+
+    for (size_t k = 0; k < near.degree; k++)
+        if (swarm_view_replies(self, near.peers[k]))
+            return true;
+    return false;
+}
+
+/* Otherwise the last nodes are running or have vanished, whatever others reported before. */
+static bool
+is_newest_record_an_end(const swarm_view *self)
+{
+    for (const node_view *n = self->nodes; n < self->nodes + self->count; n++)
+        if (n->serial == self->records && n->last.end != P2P_END_NONE)
+            return true;
+    return false;
+}
+
 static const char *
 node_state(const swarm_view *self, uint32_t rank)
 {
     const node_view *n = &self->nodes[rank];
     const unsigned seen = seen_as(self, rank), live = seen & 1u << P2P_NEIGHBOUR_LIVE;
+    const bool is_linked = live || seen & 1u << P2P_NEIGHBOUR_STANDBY;
 
     if (n->serial > 0 && n->last.end != P2P_END_NONE)
         return n->last.end == P2P_END_FAILED ? "failed" : "ended";
@@ -215,8 +297,10 @@ node_state(const swarm_view *self, uint32_t rank)
         return n->last.running || seen_in_rounds(self, rank) ? "running" : "connecting";
     if (seen & 1u << P2P_NEIGHBOUR_GONE)
         return "ended";
-    if (live || seen & 1u << P2P_NEIGHBOUR_STANDBY)
+    if (is_linked && has_replying_neighbour(self, rank))
         return "running";
+    if (is_linked && is_newest_record_an_end(self)) /* the last record of a neighbour may precede the bye */
+        return "ended";
     return n->silent ? "silent" : "unknown";
 }
 
@@ -284,18 +368,72 @@ swarm_view_edges(const swarm_view *self)
     return list;
 }
 
+/* ---- the end */
+
+static bool
+has_swarm_ended(const swarm_view *self)
+{
+    if (!is_newest_record_an_end(self))
+        return false;
+    for (uint32_t rank = 0; rank < self->count; rank++)
+        if (strcmp(node_state(self, rank), "running") == 0 || strcmp(node_state(self, rank), "connecting") == 0)
+            return false;
+    return true;
+}
+
+/* A node that has failed knows nothing about the result of the others. */
+static int
+authority(const swarm_view *self, size_t rank, size_t own)
+{
+    const node_view *n = &self->nodes[rank];
+
+    return n->summary == NULL ? 0 : 1 + 2 * (n->last.end != P2P_END_FAILED) + (rank == own);
+}
+
+static bool
+agrees(const json_t *a, const json_t *b)
+{
+    return json_equal(json_object_get(a, "status"), json_object_get(b, "status")) &&
+           json_equal(json_object_get(a, "tone"), json_object_get(b, "tone"));
+}
+
+json_t *
+swarm_view_summary(const swarm_view *self, size_t own, const json_t *labels)
+{
+    size_t source = 0;
+
+    for (size_t rank = 1; rank < self->count; rank++)
+        if (authority(self, rank, own) > authority(self, source, own))
+            source = rank;
+    if (self->nodes[source].summary == NULL || !has_swarm_ended(self))
+        return json_null();
+    json_t *summary = json_deep_copy(self->nodes[source].summary), *fields = json_object_get(summary, "fields");
+
+    json_array_append_new(fields, json_pack("[s, O]", "Reported by", json_array_get(labels, source)));
+    for (size_t rank = 0; rank < self->count; rank++) {
+        const json_t *other = self->nodes[rank].summary,
+                     *status = json_array_get(json_object_get(other, "fields"), 0);
+
+        if (other != NULL && !agrees(other, summary))
+            json_array_append_new(fields,
+                                  json_pack("[O, O]", json_array_get(labels, rank), json_array_get(status, 1)));
+    }
+    json_array_append_new(
+        fields, json_pack("[s, s]", "Result files", "not known here; each node names its own when it exits"));
+    return summary;
+}
+
 /* ---- means */
 
-static const char *const mean_keys[] = { "seconds",        "objective", "optimality",      "consensus_distance",
-                                         "bytes_per_node", "accuracy",  "validation_loss", "validation_accuracy" };
+static const char *const mean_keys[] = { "objective", "optimality",      "consensus_distance",
+                                         "accuracy",  "validation_loss", "validation_accuracy" };
 enum { MEANS = sizeof mean_keys / sizeof *mean_keys };
 
 static void
 add_record(const p2p_health *h, const p2p_statistics *s, double sums[MEANS], double counts[MEANS])
 {
-    const double values[MEANS] = { h->uptime,          s->local_objective,    s->optimality,
-                                   h->consensus,       (double)s->bytes_sent, s->accuracy,
-                                   s->validation_loss, s->validation_accuracy };
+    const double values[MEANS] = { s->local_objective, s->optimality,      h->consensus,
+                                   s->accuracy,        s->validation_loss, s->validation_accuracy };
 
     for (size_t k = 0; k < MEANS; k++) {
         sums[k] += isnan(values[k]) ? 0 : values[k];
@@ -303,25 +441,61 @@ add_record(const p2p_health *h, const p2p_statistics *s, double sums[MEANS], dou
     }
 }
 
+static bool
+has_result(const node_view *n)
+{
+    return n->last.end != P2P_END_NONE && n->last.end != P2P_END_FAILED && n->last.round > 0;
+}
+
+/* The round of the slowest running node, or else the last one of the run. UINT32_MAX: there is neither. */
+static uint32_t
+round_of(const swarm_view *self)
+{
+    uint32_t least = UINT32_MAX, last = 0;
+
+    for (const node_view *n = self->nodes; n < self->nodes + self->count; n++) {
+        if (n->serial > 0 && n->last.running && n->last.round < least)
+            least = n->last.round;
+        if (has_result(n) && n->last.round > last)
+            last = n->last.round;
+    }
+    return least == UINT32_MAX && last > 0 && has_swarm_ended(self) ? last : least;
+}
+
+/* The totals must fall neither if a node is missing, nor if one that has sent less replies for the first time. */
+static void
+add_totals(swarm_view *self, json_t *means)
+{
+    double seconds = 0, bytes = 0, senders = 0;
+
+    for (const node_view *n = self->nodes; n < self->nodes + self->count; n++) {
+        seconds = fmax(seconds, n->seconds);
+        bytes += n->bytes;
+        senders += n->bytes > 0;
+    }
+    self->bytes_per_node = fmax(self->bytes_per_node, bytes / senders);
+    json_object_set_new(means, "seconds", json_number(seconds));
+    json_object_set_new(means, "bytes_per_node", json_number(self->bytes_per_node));
+}
+
 json_t *
-swarm_view_means(const swarm_view *self)
+swarm_view_means(swarm_view *self)
 {
     double sums[MEANS] = { 0 }, counts[MEANS] = { 0 };
-    uint32_t least = UINT32_MAX;
+    const uint32_t round = round_of(self);
     json_int_t missing = 0;
     json_t *means;
 
-    for (const node_view *n = self->nodes; n < self->nodes + self->count; n++)
-        if (n->serial > 0 && n->last.running) {
-            add_record(&n->last, &n->statistics, sums, counts);
-            least = n->last.round < least ? n->last.round : least;
-        }
-    if (least == UINT32_MAX)
+    if (round == UINT32_MAX)
         return NULL;
+    for (const node_view *n = self->nodes; n < self->nodes + self->count; n++)
+        if (n->serial > 0 && (n->last.running || (has_result(n) && n->last.round >= round)))
+            add_record(&n->last, &n->statistics, sums, counts);
     for (uint32_t rank = 0; rank < self->count; rank++)
         missing += strcmp(node_state(self, rank), "failed") == 0;
-    means = json_pack("{s:I, s:I}", "round", (json_int_t)least, "missing", missing);
+    means = json_pack("{s:I, s:I}", "round", (json_int_t)round, "missing", missing);
     for (size_t k = 0; k < MEANS; k++)
         json_object_set_new(means, mean_keys[k], json_number(sums[k] / counts[k]));
+    add_totals(self, means);
     return means;
 }

@@ -17,6 +17,11 @@ void swarm_view_destroy(swarm_view **self);
 void swarm_view_take(swarm_view *self, const p2p_health *health, const p2p_statistics *statistics,
                      const p2p_neighbour *neighbours, double now);
 
+/** Add the summary that a node has sent with its last record (node_public_summary). It is not trusted, and may be NULL. */
+void swarm_view_end(swarm_view *self, size_t rank, const json_t *summary);
+/** Returns true if the node has a record, in which it has not ended. */
+bool swarm_view_replies(const swarm_view *self, size_t rank);
+
 typedef enum {
     NODE_SILENT, /* it does not reply to enquiries, but its neighbours may still reach it */
     NODE_FAILED
@@ -29,7 +34,13 @@ void swarm_view_lose(swarm_view *self, size_t rank, node_loss loss);
 json_t *swarm_view_nodes(const swarm_view *self);
 /** For each edge with i < j: [i, j, state, bit/s from i to j, bit/s from j to i, reason of the state]. */
 json_t *swarm_view_edges(const swarm_view *self);
-/** The means over the records, with the keys of run.jsonl. NULL: no node is in its rounds. */
-json_t *swarm_view_means(const swarm_view *self);
+/**
+ * The summary of a swarm whose nodes have ended, preferably that of the node `own`, or null.
+ *
+ * @param labels a string for each node.
+ */
+json_t *swarm_view_summary(const swarm_view *self, size_t own, const json_t *labels);
+/** The means over the records, with the keys of run.jsonl. Time and bytes only grow. NULL: there are no rounds. */
+json_t *swarm_view_means(swarm_view *self);
 
 #endif

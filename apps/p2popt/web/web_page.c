@@ -164,14 +164,16 @@ void
 web_page_close(web_page *self, const char *end)
 {
     const double deadline = monotonic_seconds() + LAST_EVENT_SECONDS;
-    const bool finished = strcmp(end, "rounds") == 0 || strcmp(end, "tolerance") == 0;
+    const bool ends_by_itself =
+        strcmp(end, "rounds") == 0 || strcmp(end, "tolerance") == 0 || strcmp(end, "failed") == 0;
 
     if (self->board == NULL)
         return;
     dashboard_end(self->board, end);
     while (server.streams.open > 0 && monotonic_seconds() < deadline)
         poll(NULL, 0, LOOK_MILLISECONDS);
-    if (finished && server.streams.complete == 0 && isatty(STDERR_FILENO) && tcgetpgrp(STDIN_FILENO) == getpgrp())
+    if (ends_by_itself && server.streams.complete == 0 && isatty(STDERR_FILENO) &&
+        tcgetpgrp(STDIN_FILENO) == getpgrp())
         await_browser();
     MHD_stop_daemon(server.daemon);
     dashboard_destroy(&self->board);

@@ -116,6 +116,83 @@ START_TEST(rounds_of_a_neighbour_end_the_state_connecting)
 }
 END_TEST
 
+/* Node 0 has run for 10 s and sent 1000 bytes. It fails, and its next process runs for 1 s and then 3 s. */
+START_TEST(totals_continue_after_a_restart)
+{
+    static const struct {
+        double uptime, bytes, seconds_shown, bytes_shown;
+    } steps[] = { { 10, 1000, 10, 1000 }, { 1, 100, 10, 1000 }, { 3, 300, 12, 1200 } };
+
+    for (size_t k = 0; k < sizeof steps / sizeof *steps; k++) {
+        swarm_view_lose(view, 0, NODE_SILENT);
+        swarm_view_take(view, &(p2p_health){ .neighbours = 1, .running = 1, .uptime = steps[k].uptime },
+                        &(p2p_statistics){ .bytes_sent = (uint64_t)steps[k].bytes }, &(p2p_neighbour){ 0 }, 0);
+        ck_assert_double_eq(json_number_at(keep(swarm_view_means(view)), "seconds"), steps[k].seconds_shown);
+        ck_assert_double_eq(json_number_at(result, "bytes_per_node"), steps[k].bytes_shown);
+    }
+}
+END_TEST
+
+#define SUMMARY(word) "{\"status\":\"" word "\",\"tone\":\"plain\",\"fields\":[[\"Status\",\"" word "\"]]}"
+
+static void
+record_end(size_t rank, const char *summary)
+{
+    const p2p_health health = { .rank = rank, .neighbours = rank == 1 ? 2 : 1, .end = P2P_END_STOPPED };
+    const p2p_neighbour n = { .state = P2P_NEIGHBOUR_LIVE };
+
+    swarm_view_take(view, &health, &(p2p_statistics){ 0 }, (p2p_neighbour[]){ n, n }, 0);
+    swarm_view_end(view, rank, keep(json_loads(summary, 0, NULL)));
+}
+
+/* Returns the status that the page of node 0 shows for the swarm, or "". */
+static const char *
+swarm_status(void)
+{
+    json_t *labels = json_pack("[s, s, s]", "a", "b", "c");
+    const json_t *status = json_object_get(keep(swarm_view_summary(view, 0, labels)), "status");
+
+    json_decref(labels);
+    return status != NULL ? json_string_value(status) : "";
+}
+
+/* Node 2 never replies, like one behind NAT. The failure of node 0 is listed after the result of node 1. */
+START_TEST(the_swarm_ends_with_its_last_node)
+{
+    record(1, 1, P2P_NEIGHBOUR_LIVE);
+    record_end(0, SUMMARY("failed"));
+    ck_assert_str_eq(swarm_status(), "");
+    record_end(1, SUMMARY("converged"));
+    ck_state(0, "failed");
+    ck_state(2, "ended");
+    ck_assert_str_eq(swarm_status(), "converged");
+    ck_assert_str_eq(json_string_value(json_array_get(json_array_get(json_object_get(result, "fields"), 2), 0)), "a");
+}
+END_TEST
+
+START_TEST(an_early_end_does_not_hide_a_later_crash)
+{
+    record(1, 1, P2P_NEIGHBOUR_LIVE);
+    record_end(0, SUMMARY("stopped"));
+    record(1, 2, P2P_NEIGHBOUR_LIVE);
+    swarm_view_lose(view, 1, NODE_SILENT);
+    ck_assert_str_eq(swarm_status(), "");
+    ck_state(1, "silent");
+}
+END_TEST
+
+START_TEST(a_malformed_summary_is_ignored)
+{
+    static const char *const invalid[] = { "", "[]", "{\"status\":1}",
+                                           "{\"status\":\"a\",\"tone\":\"b\",\"fields\":[[\"Status\",{}]]}" };
+
+    for (size_t i = 0; i < sizeof invalid / sizeof *invalid; i++) {
+        record_end(0, invalid[i]);
+        ck_assert_str_eq(swarm_status(), "");
+    }
+}
+END_TEST
+
 /*
  * The board keeps at most 1024 points and 4000 log lines. The smallest power of two that thins 5000 points enough is
  * 8, which leaves 625. A second read returns only what is new.
@@ -175,6 +252,10 @@ dashboard_suite(void)
     tcase_add_test(all, rates_and_times_are_differences);
     tcase_add_test(all, neighbours_correct_an_outdated_record);
     tcase_add_test(all, rounds_of_a_neighbour_end_the_state_connecting);
+    tcase_add_test(all, totals_continue_after_a_restart);
+    tcase_add_test(all, the_swarm_ends_with_its_last_node);
+    tcase_add_test(all, an_early_end_does_not_hide_a_later_crash);
+    tcase_add_test(all, a_malformed_summary_is_ignored);
     tcase_add_test(all, long_runs_keep_evenly_spaced_points);
     tcase_add_test(all, replies_are_checked);
     suite_add_tcase(suite, all);
