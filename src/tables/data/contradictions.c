@@ -537,6 +537,14 @@ is_disputed_on_both_sides(const site_pair *s)
     return false;
 }
 
+static double
+gain_between(misfit before, misfit after)
+{
+    const double was = before.slopes + before.level, remains = after.slopes + after.strict_level;
+
+    return was - remains >= GAIN_MIN && was >= REDUCTION_MIN * (remains - CHANCE) ? was - remains : 0;
+}
+
 /*
  * Returns the misfit that a conversion removes, or 0 if it is not accepted. An unusual mean label is no evidence
  * against the label's unit or for swapped codes, because populations differ in just that way.
@@ -559,9 +567,7 @@ gain_of(const site_pair *s, const site_conversion *how, bool is_swap)
         before.level = 0;
     else if (after.level > before.level + LEVEL_LOSS_MAX || has_other_rate(s))
         return 0;
-    const double was = before.slopes + before.level, remains = after.slopes + after.strict_level;
-
-    return was - remains >= GAIN_MIN && was >= REDUCTION_MIN * (remains - CHANCE) ? was - remains : 0;
+    return gain_between(before, after);
 }
 
 /* ---- the best conversion */
@@ -606,6 +612,44 @@ consider_all_features(scored_conversion *best, const site_pair *s)
         *best = all;
 }
 
+/* Returns true if the site's values in column c are far from those of the others, but typical of their column `other`. */
+static bool
+belongs_in(const column_pair *c, const column_pair *other)
+{
+    return !is_confirmed(c) && fabs(c->here.mean - other->others.mean) < other->others.spread &&
+           fabs(c->here.mean - c->others.mean) >= SHIFT_MIN * fmax(c->here.spread, c->others.spread);
+}
+
+static void
+exchange(column_pair *a, column_pair *b)
+{
+    const column_pair first = *a;
+
+    a->here = b->here;
+    a->slope_here = b->slope_here;
+    b->here = first.here;
+    b->slope_here = first.slope_here;
+}
+
+/* Two columns under each other's names need no factor, and are told from a shift by their exchanged means. */
+static void
+consider_exchange(scored_conversion *best, site_pair *s, size_t j, size_t k)
+{
+    if (!belongs_in(&s->of[j], &s->of[k]) || !belongs_in(&s->of[k], &s->of[j]))
+        return;
+    const site_conversion none = { .is_common = false };
+    scored_conversion both = { 0 };
+
+    both.how.factors[j] = both.how.factors[k] = 1;
+    const misfit before = misfit_after(s, &none, &both.how);
+
+    exchange(&s->of[j], &s->of[k]);
+    both.gain = gain_between(before, misfit_after(s, &none, &both.how));
+    exchange(&s->of[j], &s->of[k]);
+    if (both.gain > best->gain)
+        *best = both;
+}
+
 void
 p2pi_contradictions_find(p2pi_differences *out, const p2pi_profile *site, uint32_t rank, const p2pi_profile *sum)
 {
@@ -625,6 +669,9 @@ p2pi_contradictions_find(p2pi_differences *out, const p2pi_profile *site, uint32
             consider(&best, &s, k, -1, true);
     }
     consider_all_features(&best, &s);
+    for (size_t k = 2; k < s.count; k++)
+        for (size_t j = 1; j < k; j++)
+            consider_exchange(&best, &s, j, k);
     for (uint32_t k = 0; k < s.count; k++)
         if (best.how.factors[k] != 0)
             p2pi_differences_add(

@@ -26,6 +26,7 @@ typedef enum {
     CODES_FROM_1,
     NO_IS_2,
     SWAPPED_FEATURE,
+    EXCHANGED,
     WRONG_LABEL,
     LARGER,
     SHIFTED,
@@ -40,7 +41,7 @@ typedef enum {
 /* The columns that must be named. */
 static const char *const blamed[PECULIARITIES] = {
     [POUNDS] = "a",       [MICROGRAMS] = "a",      [TWO_UNITS] = "ab",  [KELVIN] = "a",  [PLACEHOLDER] = "a",
-    [CODES_FROM_1] = "c", [SWAPPED_FEATURE] = "c", [WRONG_LABEL] = "y", [NO_IS_2] = "c",
+    [CODES_FROM_1] = "c", [SWAPPED_FEATURE] = "c", [WRONG_LABEL] = "y", [NO_IS_2] = "c", [EXCHANGED] = "ab",
 };
 
 typedef struct {
@@ -83,7 +84,7 @@ draw_row(p2p_random *random, int family, peculiarity swarm, bool is_odd, size_t 
     const peculiarity site = is_odd ? swarm : NOTHING;
     row r = { .a = 5 + normal(random) };
 
-    r.b = 8 + normal(random);
+    r.b = 20 - normal(random);
     r.c = uniform(random) < (swarm == RARE_OPPOSITE ? 0.15 : 0.5);
     r.a *= site == LARGER || site == LOGARITHMIC ? 2 : 1;
     r.a += site == SHIFTED ? 6 : 0;
@@ -91,7 +92,7 @@ draw_row(p2p_random *random, int family, peculiarity swarm, bool is_odd, size_t 
     const double of_a = swarm == LOGARITHMIC ? 5 * log(r.a / 5) : r.a - 5;
 
     r.y = draw_label(random, family,
-                     of_a + (r.b - 8) + (site == RARE_OPPOSITE ? -2 : 2) * (r.c - 0.5) + 3 * (site == SITE_EFFECT));
+                     of_a + (20 - r.b) + (site == RARE_OPPOSITE ? -2 : 2) * (r.c - 0.5) + 3 * (site == SITE_EFFECT));
     r.a += site == OUTLIER && j == 0 ? 200 : 0;
     return r;
 }
@@ -106,6 +107,8 @@ record(row r, int family, peculiarity mistake)
     r.b /= mistake == TWO_UNITS ? 2.54 : 1;
     r.c = mistake == SWAPPED_FEATURE ? 1 - r.c : r.c + (mistake == CODES_FROM_1);
     r.c = mistake == NO_IS_2 ? 2 - r.c : r.c;
+    if (mistake == EXCHANGED)
+        r = (row){ .a = r.b, .b = r.a, .c = r.c, .y = r.y };
     if (mistake == WRONG_LABEL)
         r.y = family == LOGISTIC ? 1 - r.y : r.y * (2 + 8 * (family == POISSON));
     return r;
