@@ -43,10 +43,24 @@ __wrap_fsync(int fd)
 }
 
 static void
-prepare(size_t founders, const char *const *keys)
+open_service(size_t founders, const char *const *keys, bool tests_reloads)
 {
     sites = (service){ .random = p2p_random_open(1, 0, 0, P2P_STREAM_DATA), .keys = keys, .founders = founders };
+    sites.tests_reloads = tests_reloads;
     ck_ok(service_open(&sites, getenv("VERBOSE") != NULL));
+}
+
+static void
+prepare(size_t founders, const char *const *keys)
+{
+    open_service(founders, keys, false);
+}
+
+/* The sites confirm no differences. */
+static void
+prepare_strict(size_t founders, const char *const *keys)
+{
+    open_service(founders, keys, true);
 }
 
 static void
@@ -399,6 +413,111 @@ START_TEST(a_successor_uses_the_rows_that_were_tested)
 }
 END_TEST
 
+/* Rows from `first` on follow one law, with ages around `age`. The weight has no effect, and a mean of 0. */
+static void
+draw_patients(site_table *t, size_t first, size_t rows, double age)
+{
+    t->rows = rows;
+    for (size_t i = first; i < rows; i++) {
+        t->a[i][0] = age + below(&sites.random, 2);
+        t->a[i][1] = below(&sites.random, 1) < 0.5;
+        t->a[i][2] = below(&sites.random, 2) - 1;
+        t->y[i] = 2 * t->a[i][0] + 3 * t->a[i][1] + below(&sites.random, 1);
+    }
+}
+
+static void
+found_with_patients(void)
+{
+    prepare_strict(3, with_seats);
+    for (size_t rank = 0; rank < 3; rank++)
+        draw_patients(&sites.sites[rank].table, 0, 200, 3);
+    start_all();
+}
+
+enum { OTHER_UNIT, LABEL_UNIT, ZEROS, SWAPPED_CODES, SWAPPED_COLUMNS, CUT, BREAKAGES };
+
+static void
+break_export(site_table *t, size_t first, int how)
+{
+    for (size_t i = first; i < t->rows; i++) {
+        double *a = t->a[i];
+        const double age = a[0];
+
+        if (how == OTHER_UNIT)
+            a[0] *= 12;
+        if (how == LABEL_UNIT)
+            t->y[i] *= 2.2;
+        if (how == ZEROS)
+            a[2] = 0;
+        if (how == SWAPPED_CODES)
+            a[1] = 1 - a[1];
+        if (how == SWAPPED_COLUMNS)
+            a[0] = a[2], a[2] = age;
+    }
+    if (how == CUT)
+        t->rows = 15;
+}
+
+/* The export has appended rows or has replaced the file. A restart with it fails, and the model stays. */
+START_TEST(a_broken_export_is_refused)
+{
+    const size_t first = _i % 2 == 0 ? 200 : 0;
+
+    found_with_patients();
+    const site_table good = sites.sites[1].table;
+    site_table *table = &sites.sites[1].table;
+
+    draw_patients(table, first, 260, 3);
+    ck_ok(try_table(1, table));
+    break_export(table, first, _i / 2);
+    ck_assert_int_eq(try_table(1, table), P2P_EREFUSED);
+    ck_assert_ptr_nonnull(strstr(p2p_last_error(), "confirm a real change with the data option differs="));
+    restart(SITE_1);
+    ck_assert_int_eq(p2p_node_end(sites.cluster.node[1]), P2P_END_FAILED);
+    *table = good;
+    restart(SITE_1);
+    ck_ok(service_reach_optimum(&sites, SOON));
+}
+END_TEST
+
+/* The patients get older, and the labels follow. The site is a founder or a later member. */
+START_TEST(real_drift_is_accepted)
+{
+    size_t rank = 1;
+
+    found_with_patients();
+    if (_i >= 2) {
+        ck_ok(service_add(&sites, &rank));
+        draw_patients(&sites.sites[rank].table, 0, 200, 3);
+        start_all();
+    }
+    for (size_t step = 1; step <= 4; step++) {
+        site_table *table = &sites.sites[rank].table;
+
+        draw_patients(table, _i % 2 == 0 ? table->rows : 0, table->rows + 40, 3 * pow(2, (double)step));
+        restart(1u << rank);
+        ck_ok(service_reach_optimum(&sites, SOON));
+    }
+}
+END_TEST
+
+/* After a confirmed change, the site needs the option neither for further rows nor to return to the others' unit. */
+START_TEST(a_confirmed_change_becomes_the_reference)
+{
+    found_with_patients();
+    service_site *s = &sites.sites[1];
+
+    for (int step = 0; step < 3; step++) {
+        ck_ok(service_kill(&sites, SITE_1, 0));
+        draw_patients(&s->table, 0, 200, 3);
+        break_export(&s->table, 0, step < 2 ? OTHER_UNIT : BREAKAGES);
+        ck_ok(service_configure(&sites, 1, step == 0 ? ",differs=age" : ""));
+        start_all();
+    }
+}
+END_TEST
+
 /* What a logger appends: a row, a half-written row, a row with a gap, and a row with an unfinished quoted cell. */
 static const char *const appended[] = { "1,2,3,4\n", "1,2,3,4\n5,", "1,,3,4\n", "1,2,3,\"4\n" };
 
@@ -458,7 +577,7 @@ START_TEST(a_founding_waits_for_a_corrected_table)
     const size_t culprit = (size_t)_i % 3;
     const bool is_empty = _i >= 6;
 
-    prepare(3, _i % 6 < 3 ? with_seats : path);
+    prepare_strict(3, _i % 6 < 3 ? with_seats : path);
     spoil_file(culprit, is_empty ? "u,v,y\n1,,2\n3,,5\n" : "u,y\n1,2\n3,5\n");
     ck_ok(service_start(&sites, ALL));
     ck_assert_int_eq(service_run(&sites, 100), is_empty ? P2P_EPROTO : P2P_OK);
@@ -482,7 +601,7 @@ START_TEST(a_founding_waits_for_a_corrected_label)
     const char *const *given = wrong_labels[_i / 3];
     const size_t culprit = (size_t)_i % 3;
 
-    prepare(3, (const char *const[]){ "topology", "path", "problem", given[0], NULL });
+    prepare_strict(3, (const char *const[]){ "topology", "path", "problem", given[0], NULL });
     sites.skips_solver = true;
     for (size_t rank = 0; rank < 3; rank++)
         spoil_file(rank, given[rank == culprit ? 2 : 1]);
@@ -958,6 +1077,9 @@ main(void)
     tcase_add_test(tc, a_new_session_without_memory_ends_the_node);
     tcase_add_test(tc, a_successor_uses_the_rows_that_were_tested);
     tcase_add_loop_test(tc, a_file_may_grow_during_a_reload, 0, COUNT(appended));
+    tcase_add_loop_test(tc, a_broken_export_is_refused, 0, 2 * BREAKAGES);
+    tcase_add_loop_test(tc, real_drift_is_accepted, 0, 4);
+    tcase_add_test(tc, a_confirmed_change_becomes_the_reference);
     tcase_add_test(tc, tested_rows_follow_a_new_pooling);
     tcase_add_loop_test(tc, a_founding_waits_for_a_corrected_table, 0, 12);
     tcase_add_loop_test(tc, a_founding_waits_for_a_corrected_label, 0, 3 * COUNT(wrong_labels));

@@ -177,20 +177,29 @@ describe(const service *self, p2p_swarm **out, const char *data)
     return P2P_OK;
 }
 
+p2p_status
+service_configure(service *self, size_t rank, const char *options)
+{
+    service_site *s = &self->sites[rank];
+    char path[SERVICE_PATH], data[SERVICE_PATH + 64];
+
+    p2p_swarm_destroy(&s->swarm);
+    snprintf(data, sizeof data, "csv:label=y%s:%s", options, service_table_path(self, rank, path));
+    P2P_TRY(describe(self, &s->swarm, data));
+    P2P_TRY(p2p_swarm_set(s->swarm, "admission-key", p2p_swarm_get(self->signer, "admission-key")));
+    return p2pi_seats_copy(s->swarm, self->signer);
+}
+
 static p2p_status
 make_site(service *self, size_t rank)
 {
     service_site *s = &self->sites[rank];
-    char path[SERVICE_PATH], data[SERVICE_PATH + 16];
+    char path[SERVICE_PATH];
 
-    p2p_swarm_destroy(&s->swarm);
     unlink(service_state_path(self, rank, path));
     s->service = self;
     table_draw(&s->table, &self->random);
-    snprintf(data, sizeof data, "csv:label=y:%s", service_table_path(self, rank, path));
-    P2P_TRY(describe(self, &s->swarm, data));
-    P2P_TRY(p2p_swarm_set(s->swarm, "admission-key", p2p_swarm_get(self->signer, "admission-key")));
-    return p2pi_seats_copy(s->swarm, self->signer);
+    return service_configure(self, rank, self->tests_reloads ? "" : ",differs=age/dose/weight/y");
 }
 
 static p2p_status

@@ -39,8 +39,9 @@ struct service {
     const char *const *keys; /* additional settings, as alternating names and values */
     size_t founders;
     bool allows_missing;
-    bool skips_solver; /* a site reads more than TABLES_KEPT tables during a check */
-    size_t restarts;   /* within a process */
+    bool tests_reloads; /* false: the sites confirm all differences, because table_draw gives unrelated tables */
+    bool skips_solver;  /* a site reads more than TABLES_KEPT tables during a check */
+    size_t restarts;    /* within a process */
     size_t quarantines;
     size_t unwanted;  /* a seat that node 0 empties in its next on_model; 0: none */
     bool has_stalled; /* according to a verdict */
@@ -57,6 +58,8 @@ void service_close(service *self);
 const char *service_table_path(const service *self, size_t rank, char path[SERVICE_PATH]);
 const char *service_state_path(const service *self, size_t rank, char path[SERVICE_PATH]);
 
+/** Give a site that does not run further data options, each after a comma. */
+p2p_status service_configure(service *self, size_t rank, const char *options);
 /** Returns true for a member whose node runs. */
 bool service_has(const service *self, size_t rank);
 /** Start the members of this set of bits that do not run. */

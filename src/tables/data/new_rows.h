@@ -8,6 +8,14 @@
 #include "tables/data/differences.h"
 #include "tables/data/scan.h"
 
+enum { P2PI_NEW_ROWS, P2PI_EARLIER_ROWS };
+
+/**
+ * Read the file again, and get the profiles of its new rows and, unless `earlier` is 0, of the earlier ones. They are
+ * in the arena of the scan, and have the confirmations of `pooled`. Errors of p2pi_scan_read; P2P_ENOMEM.
+ */
+p2p_status p2pi_new_rows_split(p2pi_profile **parts, p2pi_scan *scan, size_t earlier, const p2pi_profile *pooled);
+
 /**
  * Find out whether the new rows contradict (contradictions.h) the site's earlier rows or the swarm. This reads the
  * file again, and sends nothing. A file that is no table, or whose columns do not fit `pooled`, has no contradiction.

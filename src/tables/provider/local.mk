@@ -7,5 +7,6 @@ libinternal_la_SOURCES += \
 	%D%/robust_columns.c %D%/robust_columns.h \
 	%D%/rows_digest.c %D%/rows_digest.h \
 	%D%/site_table.c \
+	%D%/table_notes.c \
 	%D%/table_provider.c %D%/table_provider.h \
 	%D%/worst_push.c %D%/worst_push.h

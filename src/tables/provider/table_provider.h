@@ -8,6 +8,7 @@
 #define P2PI_TABLE_PROVIDER_H
 
 #include "core/node/provider/provider.h"
+#include "tables/data/reloaded_rows.h"
 #include "tables/privacy/sent_log.h"
 #include "tables/privacy/site_limits.h"
 #include "tables/provider/column_statistics.h"
@@ -39,6 +40,10 @@ typedef struct {
         p2pi_sent_log *sent;     /* NULL: none */
         const char *agreed;      /* the reason of the consent; NULL: the run needs none */
     } site;
+    struct {                              /* table_notes.c */
+        const p2pi_earlier_rows *earlier; /* the file before this start; NULL: not known */
+        p2pi_span rows;                   /* the same for the present file, encoded */
+    } notes;
 } p2pi_tables;
 
 /* ---- loading.c */
@@ -51,6 +56,14 @@ bool p2pi_loading_wants_precond(const p2pi_node_state *node);
 void p2pi_loading_start(p2pi_provider *provider);
 p2p_status p2pi_loading_advance(p2pi_provider *provider, bool is_greeted);
 p2p_status p2pi_loading_dry_run(p2pi_provider *provider);
+
+/* ---- table_notes.c */
+
+/** Remember the scanned rows as the reference for the next reload. P2P_ENOMEM. */
+p2p_status p2pi_table_notes_take_rows(p2pi_tables *self);
+/** Operations of the provider. */
+p2pi_span p2pi_table_notes(p2pi_provider *provider);
+p2p_status p2pi_table_notes_restore(p2pi_provider *provider, p2pi_span notes);
 
 /* ---- site_policy.c */
 

@@ -63,6 +63,9 @@ add_state(const p2pi_continuous_state *state, p2p_save *save, const char *path)
     put(&out, state->columns.at, state->columns.len);
     put_uint(&out, state->model.dim, 8);
     put(&out, state->model.data, state->model.dim * sizeof(double));
+    if (state->notes.len > 0)
+        put_uint(&out, state->notes.len, 8);
+    put(&out, state->notes.at, state->notes.len);
     put_uint(&out, out.sum, SUM);
     return P2P_OK;
 }
@@ -97,6 +100,21 @@ read_finite(p2pi_reader *r, double *values, size_t count)
 }
 
 static p2p_status
+read_notes(p2pi_span *out, p2pi_reader *r, p2pi_arena *arena)
+{
+    const size_t len = p2pi_reader_left(r) > 0 ? read_count(r, 8, p2pi_reader_left(r)) : 0;
+    const uint8_t *bytes = p2pi_read_bytes(r, len);
+    char *copy;
+
+    if (bytes == NULL || len == 0)
+        return P2P_OK;
+    if ((copy = p2pi_arena_take(arena, len)) == NULL)
+        return P2P_ENOMEM;
+    *out = (p2pi_span){ memcpy(copy, bytes, len), len };
+    return P2P_OK;
+}
+
+static p2p_status
 read_body(p2pi_continuous_state *out, p2pi_reader r, p2pi_arena *arena)
 {
     out->name = p2pi_read_uint(&r, 8);
@@ -114,6 +132,7 @@ read_body(p2pi_continuous_state *out, p2pi_reader r, p2pi_arena *arena)
     if (memory == NULL)
         return P2P_ENOMEM;
     read_finite(&r, memory, dim);
+    P2P_TRY(read_notes(&out->notes, &r, arena));
     if (r.failed || columns == NULL || p2pi_reader_left(&r) > 0)
         return p2p_fail(P2P_EPARSE, "damaged: expected finite numbers, and counts that fit the length");
     out->model = (p2p_vec){ memory, dim, P2P_F64 };

@@ -6,6 +6,7 @@
  *   start values  for each phase, a count (1) and that many doubles
  *   columns       a length (8), and the COLUMNS payload with the pooled result
  *   model         a count (8) and that many doubles
+ *   notes         a length (8) and the bytes of p2pi_provider_notes; left out if there are none
  *   checksum      CRC-32 of all preceding bytes (4)
  *
  * Numbers are little-endian, and doubles are in IEEE 754 format. The file is written atomically.
@@ -24,7 +25,7 @@ typedef struct {
     uint64_t time;    /* Unix time at which the model converged; 0: it is only the initial point */
     uint64_t members; /* digest of the members that could have influenced the model; 0: do not start from it */
     p2pi_numbers agreed[P2PI_AGREE_PHASES];
-    p2pi_span columns;
+    p2pi_span columns, notes;
     p2p_vec model; /* of doubles */
 } p2pi_continuous_state;
 

@@ -71,6 +71,7 @@ read_state(p2pi_machine *self)
         return p2p_fail(P2P_EREFUSED, "%s: belongs to a continuous swarm with a different name or different settings",
                         self->continuous.path);
     P2P_TRY(p2pi_provider_restore(self->provider, state.columns));
+    P2P_TRY(p2pi_provider_restore_notes(self->provider, state.notes));
     self->continuous.state = state;
     self->node.has_saved_startup = true;
     /* Convert the wall-clock time of the saved model (0: none has converged) to an offset from this start. */
@@ -143,6 +144,7 @@ static void
 save(p2pi_machine *self)
 {
     self->continuous.state.columns = p2pi_provider_columns(self->provider);
+    self->continuous.state.notes = p2pi_provider_notes(self->provider);
     if (self->continuous.path == NULL ||
         p2pi_state_file_write(&self->continuous.state, self->continuous.path) == P2P_OK)
         self->continuous.failures = 0;
@@ -160,9 +162,13 @@ p2pi_continuous_found(p2pi_machine *self)
 
     if (!self->plan.keeps_state)
         p2pi_continuous_forget(self);
-    /* A model of the right dimension shows that the state already exists. */
-    if (!self->plan.keeps_state || state->model.dim == node->dim)
+    if (!self->plan.keeps_state)
         return P2P_OK;
+    /* A model of the right dimension shows that the state already exists. The site's rows may be new. */
+    if (state->model.dim == node->dim) {
+        save(self);
+        return P2P_OK;
+    }
     *state = (p2pi_continuous_state){ .name = name_of(self), .members = members_of(self) };
     memcpy(state->agreed, p2pi_start_values_results(self->start_values)->agreed, sizeof state->agreed);
     P2P_TRY(copy_model(self, &state->model, p2pi_engine_iterate(self->engine)));
