@@ -533,6 +533,23 @@ def test_status_shows_how_the_nodes_ended(start, node, page):
     page.expect("#state", "No node is replying")
 
 
+def test_the_page_of_a_node_follows_a_reload_and_reports_a_lost_result(node, page):
+    path = Path("swarm/swarm.yaml")
+    settings = re.sub(r"(?m)^(method|rounds|tolerance|shard):.*\n", "", path.read_text())
+    path.write_text(f"rounds: unlimited\n{settings}")
+    nodes = [node(0, "--web --output out"), node(1), node(2)]
+    page.open(nodes[0], "Running")
+    wait_for(Path("out/model.json").exists)
+    nodes[0].send_signal(signal.SIGHUP)
+    page.expect("#state", "Disconnected")
+    page.expect("#state", "Running")
+    assert page.summary() == {}
+    Path("out").rename("moved")
+    page.stop()
+    page.expect("#state.failed", "Stopped")
+    assert nodes[0].wait(TIMEOUT) == 1 and "cannot be written" in page.summary()["Error"]
+
+
 def test_a_long_name_leaves_the_shares_readable(node, page):
     path = Path("swarm/swarm.yaml")
     settings = re.sub(

@@ -77,6 +77,11 @@ http_start(struct MHD_Daemon **out, http_address *address, MHD_AccessHandlerCall
                         "--%s %s: cannot listen there: the address is in use or does not belong to this machine",
                         address->option, address->text);
     address->port = MHD_get_daemon_info(*out, MHD_DAEMON_INFO_BIND_PORT)->port;
+    /* A node that reloads its data starts the server again, where its open page looks for it. */
+    if (address->socket.any.sa_family == AF_INET6)
+        address->socket.v6.sin6_port = htons((uint16_t)address->port);
+    else
+        address->socket.v4.sin_port = htons((uint16_t)address->port);
     return P2P_OK;
 }
 
