@@ -285,9 +285,9 @@ static bool
 all_have_published(void)
 {
     for (size_t rank = 0; rank < NODES; rank++)
-        if (trial.sites[rank].models < MODELS)
+        if (trial.sites[rank].models < (trial.features & ROBUST ? 1 : MODELS)) /* a robust service then rests */
             return false;
-    return true;
+    return !(trial.features & ROBUST) || trial.restarts > 0;
 }
 
 /* One request stops the whole swarm, except in a robust run, where every node must be asked. */

@@ -70,7 +70,10 @@ node_model_choose(node_outcome *o, const last_model *kept)
     /* After a stop, the node may also return the mean of all models, or the last point that passed a descent test. */
     const bool has_other_point = end == P2P_END_STOPPED && o->x.data != NULL && o->x.data != kept->source;
 
-    if (end >= P2P_END_STOPPED && kept->round > 0 && !has_certificate && !has_other_point) {
+    /* The sites of a robust service may have agreed on other columns since then. */
+    const bool has_kept = kept->round > 0 && kept->x.dim == p2p_node_solution(o->node).dim;
+
+    if (end >= P2P_END_STOPPED && has_kept && !has_certificate && !has_other_point) {
         o->x = p2p_view_of(kept->x);
         o->round = kept->round;
     }
@@ -91,7 +94,7 @@ node_model_publish(published_model *self, const p2p_report *report)
 bool
 node_model_use_published(node_outcome *o, const published_model *published)
 {
-    if (published == NULL || published->time == 0)
+    if (published == NULL || published->time == 0 || published->lacks_columns)
         return false;
     o->last = &published->report.report;
     o->x = p2p_view_of(published->model.x);
@@ -108,6 +111,7 @@ node_model_clear_published(published_model *self)
     p2p_stored_report_clear(&self->report);
     last_model_clear(&self->model);
     self->time = 0;
+    self->lacks_columns = false;
 }
 
 /* The result borrows from `s` and `verdict`. */
@@ -161,6 +165,8 @@ node_model_print(const node_outcome *outcome, FILE *out)
     const node_outcome *o = node_model_use_published(&kept, outcome->published) ? &kept : outcome;
     solved s = { 0 };
 
+    if (o->published != NULL && o->published->lacks_columns)
+        return;
     if (o->x.data != NULL && p2p_node_data(o->node) != NULL && open_solved(&s, o) == P2P_OK) {
         const p2p_verdict_record verdict = p2p_report_record(o->last);
         const model_output model = model_of(o, &s, &verdict);

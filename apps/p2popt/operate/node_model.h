@@ -18,7 +18,8 @@ typedef struct {
 typedef struct {
     p2p_stored_report report;
     last_model model;
-    double time; /* of the wall clock; 0: there is none */
+    double time;        /* of the wall clock; 0: there is none */
+    bool lacks_columns; /* the node has begun another fit, so its data no longer show how the model's were encoded */
 } published_model;
 
 typedef struct {
@@ -42,7 +43,7 @@ typedef struct {
 
 /** Copy the report of an on_model callback. P2P_ENOMEM leaves no model. */
 p2p_status node_model_publish(published_model *self, const p2p_report *report);
-/** Make that the model of an outcome. Returns false if there is none. */
+/** Make that the model of an outcome. Returns false if there is none, or it lacks its columns. */
 bool node_model_use_published(node_outcome *outcome, const published_model *published);
 void node_model_clear_published(published_model *self);
 

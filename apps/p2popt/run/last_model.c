@@ -9,9 +9,11 @@ last_model_take(last_model *self, p2p_view x, p2p_dtype type, uint32_t round)
     self->source = x.data;
     if (x.data == NULL || p2p_vec_first_nonfinite(x) < x.dim)
         return;
+    if (self->x.data == NULL || self->x.dim != x.dim) {
+        free(self->x.data);
+        *self = (last_model){ .x = { calloc(x.dim, p2p_dtype_size(type)), x.dim, type }, .source = x.data };
+    }
     if (self->x.data == NULL)
-        self->x = (p2p_vec){ calloc(x.dim, p2p_dtype_size(type)), x.dim, type };
-    if (self->x.data == NULL || self->x.dim != x.dim)
         return;
     p2p_vec_convert(self->x, x);
     self->round = round;

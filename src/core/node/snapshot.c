@@ -12,6 +12,10 @@ void
 p2pi_snapshot_lend(p2pi_snapshot *self, p2p_view x, uint32_t round)
 {
     pthread_mutex_lock(&self->lock);
+    if (x.dim != self->x.dim) { /* the sites have agreed on other columns */
+        free(self->copy);
+        self->copy = NULL;
+    }
     self->x = x;
     self->round = round;
     self->lent = x.data != NULL;

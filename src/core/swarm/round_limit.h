@@ -5,6 +5,7 @@
 #include "core/swarm/configuration.h"
 
 #include <math.h>
+#include <string.h>
 
 enum {
     P2PI_USUAL_ROUNDS = 1000,
@@ -15,6 +16,20 @@ enum {
 
 /** The maximum of the `rounds` setting, which also represents `never`. */
 #define P2PI_ENDLESS_ROUNDS INT64_C(4000000000)
+
+/** Returns true for `rounds: unlimited`. Unlike values.is_continuous, this also holds in a fit of a robust service. */
+static inline bool
+p2pi_is_endless(const p2p_swarm *swarm)
+{
+    return strcmp(swarm->text[P2PI_SETTING_rounds], "unlimited") == 0;
+}
+
+/** Returns true for the settings that a node of a robust service uses in its fits. */
+static inline bool
+p2pi_is_service(const p2p_swarm *swarm)
+{
+    return p2pi_is_endless(swarm) && !swarm->values.is_continuous;
+}
 
 /**
  * When stragglers are skipped, the fastest nodes set the round count, and may run hundreds of rounds per exchange

@@ -194,13 +194,36 @@ p2pi_origin_name_site(p2pi_origin *o, const char *name)
         snprintf(o->input.param.site.s, sizeof o->input.param.site.s, "%s", name);
 }
 
+static p2p_status
+copy_into_memory(p2pi_origin *o, const char *noun)
+{
+    p2pi_input *input = &o->input;
+    FILE *from = p2pi_file_open(input->path);
+    p2p_status st = P2P_OK;
+
+    if (from == NULL || (o->copy = p2pi_os_shared_file(input->file, sizeof input->file)) < 0 ||
+        !copy_all(from, o->copy))
+        st = p2p_fail(P2P_EIO, "%s: the %s cannot be copied into memory: %s", input->path, noun, strerror(errno));
+    if (from != NULL)
+        fclose(from);
+    return st;
+}
+
+p2p_status
+p2pi_origin_keep(p2pi_origin *o)
+{
+    struct stat s;
+
+    if (o->copy >= 0 || stat(o->input.path, &s) != 0 || !S_ISREG(s.st_mode))
+        return P2P_OK;
+    return copy_into_memory(o, "file");
+}
+
 p2p_status
 p2pi_origin_open(p2pi_origin *o)
 {
     p2pi_input *input = &o->input;
-    p2p_status st = P2P_OK;
     struct stat s;
-    FILE *pipe;
 
     memcpy(input->file, input->path, sizeof input->file);
     if (input->frame != NULL)
@@ -209,12 +232,7 @@ p2pi_origin_open(p2pi_origin *o)
         P2P_TRY(p2pi_foreign_format_refuse(input->path));
     if (stat(input->path, &s) != 0 || !S_ISFIFO(s.st_mode))
         return P2P_OK;
-    if ((pipe = p2pi_file_open(input->path)) == NULL ||
-        (o->copy = p2pi_os_shared_file(input->file, sizeof input->file)) < 0 || !copy_all(pipe, o->copy))
-        st = p2p_fail(P2P_EIO, "%s: the pipe cannot be copied into memory: %s", input->path, strerror(errno));
-    if (pipe != NULL)
-        fclose(pipe);
-    return st;
+    return copy_into_memory(o, "pipe");
 }
 
 void

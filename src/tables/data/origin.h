@@ -27,6 +27,8 @@ void p2pi_origin_name_site(p2pi_origin *o, const char *name);
 
 /** Complete the input. A pipe is copied into memory. Close the origin afterwards, also after P2P_EIO. */
 p2p_status p2pi_origin_open(p2pi_origin *o);
+/** Copy a regular file into memory too, so that later passes do not see its changes. P2P_EIO. */
+p2p_status p2pi_origin_keep(p2pi_origin *o);
 void p2pi_origin_close(p2pi_origin *o);
 
 #endif

@@ -16,6 +16,7 @@
 #include "core/problem/set_summary.h"
 #include "core/swarm/granularity.h"
 #include "core/swarm/plugins.h"
+#include "core/swarm/round_limit.h"
 #include "core/swarm/run_plan.h"
 #include "core/topology/graph_paths.h"
 
@@ -300,7 +301,8 @@ add_changeable(p2pi_hello *hello, const p2pi_node_state *node, const p2pi_data_m
     p2pi_text_real(tolerance, sizeof tolerance, v->tolerance);
     if (data->digest != 0)
         P2P_TRY(p2pi_hello_add(hello, "data", "digest %016llx", (unsigned long long)data->digest));
-    P2P_TRY(p2pi_hello_add(hello, "rounds", "%s", p2p_swarm_get(node->swarm, "rounds")));
+    P2P_TRY(p2pi_hello_add(hello, "rounds", "%s%s", p2p_swarm_get(node->swarm, "rounds"),
+                           p2pi_is_service(node->swarm) ? " in separate fits" : ""));
     P2P_TRY(add_plain_settings(hello, node, SETTING_EQUAL));
     return p2pi_hello_add(hello, "tolerance", "%s", isnan(v->tolerance) ? "auto" : tolerance);
 }

@@ -347,7 +347,7 @@ p2pi_continuous_model_age(const p2pi_machine *self)
 bool
 p2pi_machine_publishes(const p2pi_machine *self)
 {
-    if (self->node.has_saved_startup)
+    if (self->node.has_saved_startup || self->rest != NULL)
         return true;
     return self->plan.end == P2PI_ENDS_NEVER && self->plan.has_checks;
 }
