@@ -51,6 +51,14 @@ function showMissing() {
   setText(byId('missing'), `${count(missing)} of ${plural(run.nodes.length, 'node')} missing`);
 }
 
+// Such a node looks healthy, because its models keep converging on its earlier rows.
+function showRefusedReloads() {
+  const ranks = run.nodes.flatMap((node, rank) => node.refused_reload ? [rank] : []);
+
+  byId('stale').hidden = ranks.length === 0;
+  setText(byId('stale'), `Reload refused at node ${ranks.join(', ')}`);
+}
+
 function showState() {
   const [tone, text] = currentState();
 
@@ -133,6 +141,7 @@ events.onmessage = message => {
   take(event);
   showState();
   showMissing();
+  showRefusedReloads();
   showSummary(run);
   showFigures(run);
   showTimes(run);

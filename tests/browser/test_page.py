@@ -550,6 +550,23 @@ def test_the_page_of_a_node_follows_a_reload_and_reports_a_lost_result(node, pag
     assert nodes[0].wait(TIMEOUT) == 1 and "cannot be written" in page.summary()["Error"]
 
 
+def test_a_refused_reload_is_shown_until_it_is_resolved(node, page):
+    path = Path("swarm/swarm.yaml")
+    settings = "rounds: unlimited\n" + re.sub(r"(?m)^(method|rounds|tolerance|shard):.*\n", "", path.read_text())
+    path.write_text(settings)
+    nodes = [node(0, "--web"), node(1, "--output out"), node(2)]
+    page.open(nodes[0], "Running")
+    wait_for(Path("out/model.json").exists)
+    path.write_text(settings.replace("sample:heart", "sample:missing"))
+    for process in nodes[:2]:
+        process.send_signal(signal.SIGHUP)
+    page.expect("#stale", "Reload refused at node 0, 1")
+    page.check_layout("refused-reload")
+    path.write_text(settings)
+    nodes[1].send_signal(signal.SIGHUP)
+    wait_for(lambda: page.texts("#stale") == ["Reload refused at node 0"])
+
+
 def test_a_long_name_leaves_the_shares_readable(node, page):
     path = Path("swarm/swarm.yaml")
     settings = re.sub(

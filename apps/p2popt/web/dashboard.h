@@ -46,6 +46,8 @@ void dashboard_failure(dashboard *self, const char *message);
 void dashboard_summary(dashboard *self, json_t *summary);
 /** As swarm_view_end. */
 void dashboard_node_summary(dashboard *self, size_t rank, const json_t *summary);
+/** As swarm_view_refused_reload. */
+void dashboard_refused_reload(dashboard *self, size_t rank, bool has_refused);
 /** As swarm_view_replies. */
 bool dashboard_replies(dashboard *self, size_t rank);
 /** The last change. end: a static text, as in --json. */

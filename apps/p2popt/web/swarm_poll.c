@@ -94,6 +94,15 @@ show_end(swarm_poll *self, size_t rank, const char *text)
         dashboard_log(self->board, P2P_LOG_NOTICE, rank, "the node has ended");
 }
 
+static void
+show_reload(swarm_poll *self, size_t rank, const char *text)
+{
+    json_t *reply = node_health_loads(text);
+
+    dashboard_refused_reload(self->board, rank, json_object_get(reply, "refused_reload") != NULL);
+    json_decref(reply);
+}
+
 static p2p_status
 enquire(swarm_poll *self, size_t rank)
 {
@@ -114,6 +123,7 @@ enquire(swarm_poll *self, size_t rank)
     if (st == P2P_OK) {
         dashboard_health(self->board, &health, &statistics, neighbours);
         show_shares(self, rank, uses);
+        show_reload(self, rank, text);
         if (health.end == P2P_END_NONE)
             log_edges(self, rank, neighbours);
         else

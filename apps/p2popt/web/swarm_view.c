@@ -19,7 +19,7 @@ typedef struct {
 
 typedef struct {
     uint64_t serial; /* larger for newer records; 0: there is no record */
-    bool silent, failed;
+    bool silent, failed, has_refused_reload;
     p2p_health last, before; /* before: at the start of the window */
     p2p_statistics statistics, statistics_before;
     double opened;                      /* time of that start */
@@ -192,6 +192,12 @@ swarm_view_end(swarm_view *self, size_t rank, const json_t *summary)
         n->last.end = P2P_END_FAILED;
 }
 
+void
+swarm_view_refused_reload(swarm_view *self, size_t rank, bool has_refused)
+{
+    self->nodes[rank].has_refused_reload = has_refused;
+}
+
 bool
 swarm_view_replies(const swarm_view *self, size_t rank)
 {
@@ -315,6 +321,8 @@ node_json(const node_view *n, const char *state)
         json_pack("{s:s, s:I, s:o, s:o, s:o}", "state", state, "round", (json_int_t)n->last.round, "gradient",
                   json_number(n->gradient), "encoding", json_number(n->encoding), "waiting", json_number(n->waiting));
     site_waits_add_json(n->statistics.waiting, object);
+    if (n->has_refused_reload)
+        json_object_set_new(object, "refused_reload", json_true());
     return object;
 }
 

@@ -19,6 +19,8 @@ void swarm_view_take(swarm_view *self, const p2p_health *health, const p2p_stati
 
 /** Add the summary that a node has sent with its last record (node_public_summary). It is not trusted, and may be NULL. */
 void swarm_view_end(swarm_view *self, size_t rank, const json_t *summary);
+/** Note whether the node uses its earlier rows, because it has refused to reload its data. */
+void swarm_view_refused_reload(swarm_view *self, size_t rank, bool has_refused);
 /** Returns true if the node has a record, in which it has not ended. */
 bool swarm_view_replies(const swarm_view *self, size_t rank);
 
