@@ -11,6 +11,7 @@ fuzz_programs = \
 	fuzz_factor \
 	fuzz_graphml \
 	fuzz_jacobian \
+	fuzz_levels \
 	fuzz_libsvm \
 	fuzz_precond \
 	fuzz_model \
@@ -68,6 +69,11 @@ fuzz_checkpoint_SOURCES = %D%/fuzz_checkpoint.c $(fuzz_driver)
 fuzz_checkpoint_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"checkpoint\"
 fuzz_checkpoint_LDFLAGS = $(fuzz_ldflags)
 fuzz_checkpoint_LDADD = $(internal_ldadd)
+
+fuzz_levels_SOURCES = %D%/fuzz_levels.c $(fuzz_driver)
+fuzz_levels_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"levels\"
+fuzz_levels_LDFLAGS = $(fuzz_ldflags)
+fuzz_levels_LDADD = $(internal_ldadd)
 
 fuzz_card_SOURCES = %D%/fuzz_card.c $(fuzz_driver)
 fuzz_card_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"card\"

@@ -15,6 +15,7 @@
 #include "core/node/protocol/continuous/continuous_mode.h"
 #include "core/node/protocol/shutdown/shutdown.h"
 #include "core/node/stepping.h"
+#include "core/swarm/seats.h"
 #include "failing_memory.h"
 #include "random_choice.h"
 #include "runner.h"
@@ -675,6 +676,230 @@ START_TEST(a_tolerance_out_of_reach_causes_few_restarts)
 }
 END_TEST
 
+/* ---- new levels and classes */
+
+/*
+ * The only feature is a ward from a to g, so the ridge regression has a closed form. A set of wards is a bit mask, and
+ * the founders have b, d and f. A new ward therefore moves the coefficients of the later ones.
+ */
+enum { WARD_A = 1, WARD_C = 4, WARD_E = 16, FIRST_WARDS = 2 | 8 | 32, WARDS = 7, WARD_ROWS = 6 };
+static unsigned wards[SEATS];
+
+static double
+label_of(size_t rank, int ward, int row)
+{
+    return 1 + ward + 0.1 * (double)rank + 0.01 * row;
+}
+
+static void
+write_wards(size_t rank, unsigned added)
+{
+    char text[2048] = "ward,y\n";
+
+    wards[rank] = FIRST_WARDS | added;
+    for (int k = 0; k < WARDS * WARD_ROWS; k++)
+        if (wards[rank] >> k % WARDS & 1)
+            sprintf(text + strlen(text), "%c,%.2f\n", 'a' + k % WARDS, label_of(rank, k % WARDS, k / WARDS));
+    spoil_file(rank, text);
+}
+
+/* Returns the number of coefficients. The model has the wards of all members, and the rows of those that run. */
+static size_t
+solve_wards(double x[WARDS])
+{
+    double rows = 0, counts[WARDS] = { 0 }, sums[WARDS] = { 0 };
+    unsigned all = 0;
+    size_t dim = 0;
+
+    for (size_t rank = 0; rank < sites.cluster.count; rank++) {
+        all |= p2pi_seats_is_empty(sites.signer, rank) ? 0 : wards[rank];
+        for (int k = 0; k < WARDS * WARD_ROWS && service_has(&sites, rank); k++)
+            if (wards[rank] >> k % WARDS & 1) {
+                rows++, counts[k % WARDS]++;
+                sums[k % WARDS] += label_of(rank, k % WARDS, k / WARDS);
+            }
+    }
+    for (int k = 0; k < WARDS; k++)
+        if (all >> k & 1)
+            x[dim++] = sums[k] / (counts[k] + TABLE_LAMBDA * rows);
+    return dim;
+}
+
+static bool
+all_have_model(const double *x, size_t dim)
+{
+    for (size_t rank = 0; rank < sites.cluster.count; rank++)
+        for (size_t k = 0; k < dim && service_has(&sites, rank); k++)
+            if (sites.sites[rank].dim != dim || (x != NULL && !(fabs(sites.sites[rank].x[k] - x[k]) < 1e-4)))
+                return false;
+    return true;
+}
+
+/* x may be NULL. */
+static void
+reach_model(const double *x, size_t dim, int seconds)
+{
+    for (size_t rank = 0; rank < SEATS; rank++)
+        sites.sites[rank].dim = 0;
+    for (; seconds > 0 && !all_have_model(x, dim); seconds--)
+        ck_ok(service_run(&sites, 1));
+    ck_assert(all_have_model(x, dim));
+    ck_assert_uint_eq(sites.quarantines, 0);
+}
+
+static void
+reach_wards(int seconds)
+{
+    double x[WARDS];
+    const size_t dim = solve_wards(x);
+
+    reach_model(x, dim, seconds);
+}
+
+static void
+found_with_wards(size_t founders, const char *const *keys)
+{
+    prepare_strict(founders, keys);
+    sites.skips_solver = true;
+    for (size_t rank = 0; rank < founders; rank++)
+        write_wards(rank, 0);
+    ck_ok(service_start(&sites, ALL));
+    reach_wards(SOON);
+}
+
+/* The other sites' files are broken by now, so they must use the rows in their memory. */
+START_TEST(a_new_level_continues_from_the_present_model)
+{
+    static const char *const keys[][5] = { { "max-nodes", "5" },
+                                           { "topology", "path" },
+                                           { "method", "gt" },
+                                           { "method", "tree-lbfgs", "tolerance", "1e-12" } };
+
+    found_with_wards(4, keys[_i]);
+    const service_site before = sites.sites[0];
+    const double carried[] = { before.x[0], 0, before.x[1], before.x[2] };
+    const p2p_vec *saved = &machine_of(0)->continuous.state.model;
+
+    for (size_t rank = 0; rank < 3; rank++)
+        spoil_file(rank, "junk");
+    write_wards(3, WARD_C);
+    restart(SITE_3);
+    for (int k = 0; k < 10000 && saved->dim == 3; k++)
+        ck_ok(service_run(&sites, 0.001));
+    ck_assert_uint_eq(saved->dim, 4);
+    for (size_t k = 0; k < 4; k++)
+        ck_assert_double_eq_tol(((double *)saved->data)[k], carried[k], 1e-4);
+    reach_wards(SOON);
+    ck_assert_int_eq(sites.sites[0].verdict.outcome, P2P_CONVERGED);
+    ck_assert_uint_eq(sites.restarts, 3);
+}
+END_TEST
+
+/* The service gets the new model without site 2, which returns with another new level. */
+START_TEST(a_new_level_waits_for_no_absent_site)
+{
+    found_with_wards(3, (const char *const[]){ "return-timeout", "5", NULL });
+    ck_ok(service_kill(&sites, SITE_2, 0));
+    write_wards(1, WARD_A);
+    restart(SITE_1);
+    reach_wards(SOON);
+    write_wards(2, WARD_E);
+    ck_ok(service_start(&sites, ALL));
+    reach_wards(SOON);
+}
+END_TEST
+
+/* A new member brings a level. It ends with a correction of its file, or with its removal. */
+START_TEST(a_level_lasts_as_long_as_a_member_has_it)
+{
+    size_t seat;
+
+    found_with_wards(2, with_seats);
+    ck_ok(service_add(&sites, &seat));
+    write_wards(seat, WARD_A);
+    ck_ok(service_start(&sites, ALL));
+    reach_wards(SOON);
+    if (_i == 0) {
+        write_wards(seat, 0);
+        restart(1u << seat);
+    } else {
+        ck_ok(service_remove(&sites, seat));
+    }
+    reach_wards(SOON);
+}
+END_TEST
+
+static int
+lose_some_columns(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
+{
+    p2pi_header header;
+
+    (void)user, (void)from, (void)to, (void)delay;
+    return p2pi_header_read(&header, packet->bytes, packet->len) != P2P_OK || header.kind != P2PI_COLUMNS ||
+           below(&sites.random, 1) < 0.7;
+}
+
+/* Sites change their levels amid kills, partitions, lost messages and lost state files. Site 0 keeps its state. */
+START_TEST(levels_agree_after_random_faults)
+{
+    char path[SERVICE_PATH];
+
+    found_with_wards(4, _i % 2 == 0 ? with_seats : (const char *const[]){ "topology", "ring", NULL });
+    sites.random = p2p_random_open((uint64_t)_i, 0, 0, P2P_STREAM_DATA);
+    p2pi_sim_set_fate(sites.network, lose_some_columns, NULL);
+    for (int step = 0; step < 25; step++) {
+        const size_t rank = (size_t)below(&sites.random, 4);
+        const double fault = below(&sites.random, 1);
+
+        ck_ok(service_kill(&sites, fault < 0.7 ? 1u << rank : 0, 0));
+        if (fault < 0.4)
+            write_wards(rank, (unsigned)below(&sites.random, 1 << WARDS));
+        if (fault < 0.1 && rank > 0)
+            unlink(service_state_path(&sites, rank, path));
+        if (fault > 0.85)
+            service_split(&sites, (unsigned)below(&sites.random, 16));
+        ck_ok(service_start(&sites, (unsigned)below(&sites.random, 16) | (fault < 0.4 ? 1u << rank : 0)));
+        ck_ok(service_run(&sites, pow(10, below(&sites.random, 3) - 2)));
+    }
+    service_split(&sites, 0);
+    ck_ok(service_start(&sites, ALL));
+    reach_wards(3 * SOON);
+}
+END_TEST
+
+/* The problem, and the rows of the founders and of the new class. */
+static const char *const new_classes[][3] = {
+    { "softmax:lambda=1", "1,cat\n2,dog\n3,fox\n4,cat\n", "5,bee\n6,bee\n" },
+    { "softmax:lambda=1", "1,0\n2,1\n3,2\n4,0\n", "5,3\n6,3\n" },
+    { "logistic:lambda=1", "1,no\n2,yes\n3,no\n4,yes\n", "5,yse\n6,yse\n" },
+};
+
+/* A third class does not fit a logistic regression, which must end only the site that has it. */
+START_TEST(a_new_class_is_added_if_the_problem_allows_it)
+{
+    const char *const *given = new_classes[_i];
+    char text[200];
+
+    prepare_strict(3, (const char *const[]){ "problem", given[0], "return-timeout", "5", NULL });
+    sites.skips_solver = true;
+    snprintf(text, sizeof text, "u,y\n%s", given[1]);
+    for (size_t rank = 0; rank < 3; rank++)
+        spoil_file(rank, text);
+    ck_ok(service_start(&sites, ALL));
+    ck_ok(service_run(&sites, 30));
+    const size_t dim = sites.sites[0].dim;
+
+    snprintf(text, sizeof text, "u,y\n%s%s", given[1], given[2]);
+    spoil_file(2, text);
+    restart(SITE_2);
+    if (_i == 2) {
+        ck_assert_int_ne(service_run(&sites, 10), P2P_OK);
+        cluster_exit(&sites.cluster, 2);
+    }
+    reach_model(NULL, _i == 2 ? dim : dim + 2, SOON);
+}
+END_TEST
+
 /* ---- a member that forges messages */
 
 /* Reports the edges 0-2 and 1-2 as down, with the largest possible version number. */
@@ -1093,6 +1318,14 @@ main(void)
     tcase_add_test(tc, a_site_of_another_founding_is_quarantined);
     tcase_add_loop_test(tc, parts_merge_within_the_grace, 0, 2);
     tcase_add_test(tc, a_founding_needs_no_edge_between_new_members);
+    suite_add_tcase(suite, tc);
+    tc = tcase_create("levels");
+    tcase_add_checked_fixture(tc, NULL, close_service);
+    tcase_add_loop_test(tc, a_new_level_continues_from_the_present_model, 0, 4);
+    tcase_add_test(tc, a_new_level_waits_for_no_absent_site);
+    tcase_add_loop_test(tc, a_level_lasts_as_long_as_a_member_has_it, 0, 2);
+    tcase_add_loop_test(tc, levels_agree_after_random_faults, 0, 8);
+    tcase_add_loop_test(tc, a_new_class_is_added_if_the_problem_allows_it, 0, COUNT(new_classes));
     suite_add_tcase(suite, tc);
     tc = tcase_create("average");
     tcase_add_test(tc, an_average_survives_a_restart_during_a_partition);

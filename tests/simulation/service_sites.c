@@ -53,7 +53,8 @@ on_model(void *user, const p2p_report *report)
     s->verdict = p2p_report_record(report);
     s->verdict.members[0] = (uint8_t)members;
     s->round = report->round;
-    memcpy(s->x, report->x.data, sizeof s->x);
+    s->dim = report->x.dim;
+    memcpy(s->x, report->x.data, (s->dim < PARAMETERS_MAX ? s->dim : PARAMETERS_MAX) * sizeof *s->x);
     const bool has_quorum = self->allows_missing || 2 * (unsigned)__builtin_popcount(members) > s->verdict.nodes;
 
     if (!has_quorum || !(self->skips_solver || fits_some_tables(s, members, 0, tables, 0)))

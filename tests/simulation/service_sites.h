@@ -13,7 +13,7 @@
 #include <p2popt/internal/node_details.h>
 #include <stdbool.h>
 
-enum { SEATS = CLUSTER_MAX, TABLES_KEPT = 4, SERVICE_PATH = FOLDER_MAX + 32 };
+enum { SEATS = CLUSTER_MAX, TABLES_KEPT = 4, PARAMETERS_MAX = 16, SERVICE_PATH = FOLDER_MAX + 32 };
 
 typedef struct service service;
 
@@ -27,9 +27,10 @@ typedef struct {
     int side;         /* of a partition */
     size_t models;    /* that it has published */
     const p2p_data *shards[SEATS];
-    p2p_verdict_record verdict; /* of the last one, like the next two members */
+    p2p_verdict_record verdict; /* of the last one, like the next members */
     uint32_t round;
-    double x[FEATURES];
+    size_t dim;
+    double x[PARAMETERS_MAX];
 } service_site;
 
 struct service {

@@ -166,6 +166,52 @@ def refusal():
     assert not any(signs())
 
 
+def new_level():
+    """The new level "fog" becomes the reference level, so all coefficients of its column change."""
+    random, effects, tables = np.random.default_rng(0), {"fog": -3, "rain": 5, "sun": 0}, [[], []]
+
+    def append(rank, count, levels, unit=1):
+        for level in levels * count:
+            temperature = random.normal(10, 4)
+            tables[rank].append((unit * temperature, level, 2 * temperature + effects[level] + random.normal()))
+        Path(f"{rank}.csv").write_text("t,sky,y\n" + "".join("{},{},{}\n".format(*row) for row in tables[rank]))
+
+    def follows():
+        t, sky, y = map(np.array, zip(*tables[0], *tables[1]))
+        design = np.column_stack([t, *(sky == level for level in sorted(set(sky)))])
+        fitted = design @ np.linalg.lstsq(design, y, rcond=None)[0]
+
+        def fits(model):
+            weights = model.get("coefficients", {})
+            levels = [weights.get(f"sky={level}", 0) for level in sky]
+            return np.allclose(model.get("intercept", 0) + weights.get("t", 0) * t + levels, fitted, atol=1e-3)
+
+        until(lambda: all(fits(read(f"m{rank}/model.json")) for rank in (0, 1)))
+
+    def is_refused(reason):
+        nodes[1].send_signal(signal.SIGHUP)
+        until(lambda: re.search("reload failed.*" + reason, log_of(1)))
+
+    append(0, 30, ["rain", "sun"]), append(1, 30, ["rain", "sun"])
+    configure("0.csv --label y --nodes 2 --rounds unlimited")
+    nodes = [start(rank, f"{rank}.csv --allow-disclosure --control c{rank}") for rank in (0, 1)]
+    follows()
+    append(1, 20, ["rain", "sun"], unit=10)
+    is_refused("other units")
+    del tables[1][60:]
+    append(1, 2, ["fog"])
+    is_refused("fewer than 3 rows")
+    append(1, 20, ["fog"])
+    nodes[1].send_signal(signal.SIGHUP)
+    follows()
+    nodes[0].kill(), nodes[0].wait()
+    append(0, 5, ["sun"])
+    nodes[0] = start(0, "0.csv --allow-disclosure --control c0")
+    follows()
+    p2popt("stop c0")
+    assert [node.wait(PATIENCE) for node in nodes] == [0, 0]
+
+
 def endpoint_of(rank):
     return re.findall(r"tcp://[\d.:]+", Path("s/swarm.yaml").read_text())[rank]
 

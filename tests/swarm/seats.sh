@@ -14,7 +14,7 @@ check "the last member makes models, and reads a new table once" seats last_memb
 check "a SIGHUP does not undo the removal of a key" seats removal_during_hangup
 check "after SIGHUP, a node announces no end to systemd" seats hangup_under_a_manager
 check "a SIGHUP does not revive a node after SIGTERM" seats hangup_after_termination
-check "a new column or level is refused, and the swarm goes on" seats other_columns
+check "a guest's new column is refused, and its new level is added" seats other_columns
 check "a removed key stays removed after a restart" seats removal
 check "edited keys are refused, and a new ticket replaces a stolen key" seats stolen_key
 check "a swarm that a removal has disconnected publishes no model, and names the remedy" seats cut_off

@@ -70,7 +70,7 @@ node_model_choose(node_outcome *o, const last_model *kept)
     /* After a stop, the node may also return the mean of all models, or the last point that passed a descent test. */
     const bool has_other_point = end == P2P_END_STOPPED && o->x.data != NULL && o->x.data != kept->source;
 
-    /* The sites of a robust service may have agreed on other columns since then. */
+    /* In continuous mode, the columns may have changed since the last round. */
     const bool has_kept = kept->round > 0 && kept->x.dim == p2p_node_solution(o->node).dim;
 
     if (end >= P2P_END_STOPPED && has_kept && !has_certificate && !has_other_point) {

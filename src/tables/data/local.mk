@@ -15,6 +15,8 @@ libinternal_la_SOURCES += \
 	%D%/guesses.c %D%/guesses.h \
 	%D%/label_sums.h \
 	%D%/new_rows.c %D%/new_rows.h \
+	%D%/added_levels.c %D%/added_levels.h \
+	%D%/recoded_rows.c %D%/recoded_rows.h \
 	%D%/reloaded_rows.c %D%/reloaded_rows.h \
 	%D%/origin.c %D%/origin.h \
 	%D%/partition.c %D%/partition.h \

@@ -16,5 +16,7 @@
  * @return P2P_OK; P2P_EINVAL: the kinds or the hidden layers differ, or no feature or class matches; P2P_ENOMEM.
  */
 p2p_status p2pi_model_point(const p2p_model *model, p2p_problem *problem, p2p_vec x, size_t *matched);
+/** The same for the point `saved` of another problem. Errors of p2pi_model_point. */
+p2p_status p2pi_model_carry(const p2p_problem *old, const double *saved, p2p_problem *problem, p2p_vec x);
 
 #endif

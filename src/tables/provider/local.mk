@@ -1,7 +1,10 @@
 libinternal_la_SOURCES += \
 	%D%/all_shards.c %D%/all_shards.h \
+	%D%/column_growth.c \
 	%D%/column_statistics.c %D%/column_statistics.h \
+	%D%/column_versions.c \
 	%D%/site_policy.c \
+	%D%/level_exchange.c %D%/level_exchange.h \
 	%D%/loading.c \
 	%D%/preflight.c \
 	%D%/robust_columns.c %D%/robust_columns.h \

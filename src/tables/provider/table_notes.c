@@ -1,11 +1,30 @@
 /*
  * What a site with a local file adds to its state file in continuous mode, besides the pooled columns: the statistics
  * of the rows that it has accepted last (reloaded_rows.h), with which it tests the next version of its file.
+ * If any site has added levels, there follow the length (4 bytes) of the list that the saved model uses, that list,
+ * and the table of level_exchange.h.
  */
 #include "core/base/fail.h"
+#include "tables/data/added_levels.h"
 #include "tables/provider/table_provider.h"
 
 #include <stdlib.h>
+
+enum { LENGTH_BYTES = 4 };
+
+static p2p_status
+restore_levels(p2pi_tables *self, p2pi_reader *r)
+{
+    const size_t len = (size_t)p2pi_read_uint(r, LENGTH_BYTES);
+    const p2pi_span levels = { (const char *)p2pi_read_bytes(r, len), len };
+
+    if (r->failed || !p2pi_added_levels_are_valid(levels))
+        return p2p_fail(P2P_EPROTO, "the saved list of added levels is invalid");
+    P2P_TRY(
+        p2pi_level_exchange_merge(self->growth.exchange, (p2pi_span){ (const char *)r->at, p2pi_reader_left(r) }));
+    self->notes.levels = levels;
+    return P2P_OK;
+}
 
 p2p_status
 p2pi_table_notes_restore(p2pi_provider *provider, p2pi_span notes)
@@ -18,6 +37,8 @@ p2pi_table_notes_restore(p2pi_provider *provider, p2pi_span notes)
     if (earlier == NULL)
         return P2P_ENOMEM;
     P2P_TRY(p2pi_earlier_rows_read(earlier, &r, arena));
+    if (p2pi_reader_left(&r) > 0 && self->growth.exchange != NULL)
+        P2P_TRY(restore_levels(self, &r));
     self->notes.earlier = earlier;
     return P2P_OK;
 }
@@ -43,10 +64,27 @@ p2pi_table_notes_take_rows(p2pi_tables *self)
     return p2pi_arena_status(self->node->arena);
 }
 
-p2pi_span
-p2pi_table_notes(p2pi_provider *provider)
+p2p_status
+p2pi_table_notes(p2pi_provider *provider, p2pi_span *out)
 {
-    const p2pi_tables *self = provider->state;
+    p2pi_tables *self = provider->state;
+    const p2pi_span rows = self->notes.rows, levels = self->growth.used.list;
 
-    return self->notes.rows;
+    *out = rows;
+    if (self->growth.exchange == NULL || rows.len == 0 || p2pi_level_exchange_table(self->growth.exchange).len == 0)
+        return P2P_OK;
+    const p2pi_span table = p2pi_level_exchange_table(self->growth.exchange);
+    const size_t len = rows.len + LENGTH_BYTES + levels.len + table.len;
+
+    free(self->notes.bytes);
+    if ((self->notes.bytes = malloc(len)) == NULL)
+        return p2pi_fail_memory("columns", len);
+    p2pi_writer w = p2pi_writer_of(self->notes.bytes, len);
+
+    p2pi_write_bytes(&w, rows.at, rows.len);
+    p2pi_write_uint(&w, levels.len, LENGTH_BYTES);
+    p2pi_write_bytes(&w, levels.len > 0 ? levels.at : "", levels.len);
+    p2pi_write_bytes(&w, table.at, table.len);
+    *out = (p2pi_span){ (const char *)self->notes.bytes, len };
+    return P2P_OK;
 }

@@ -12,6 +12,15 @@
 #include "tables/privacy/sent_log.h"
 #include "tables/privacy/site_limits.h"
 #include "tables/provider/column_statistics.h"
+#include "tables/provider/level_exchange.h"
+
+/** The pooled columns with a list of added levels (tables/data/added_levels.h). */
+typedef struct {
+    p2pi_arena *arena; /* NULL: there is no such version */
+    p2pi_profile *profile;
+    p2pi_span list;
+    uint32_t digest;
+} p2pi_column_version;
 
 typedef struct {
     p2pi_provider *provider;
@@ -44,7 +53,15 @@ typedef struct {
     struct {                              /* table_notes.c */
         const p2pi_earlier_rows *earlier; /* the file before this start; NULL: not known */
         p2pi_span rows;                   /* the same for the present file, encoded */
+        p2pi_span levels;                 /* the added levels of the saved model */
+        uint8_t *bytes;                   /* the last result of p2pi_table_notes */
     } notes;
+    struct {                           /* column_versions.c, column_growth.c */
+        p2pi_level_exchange *exchange; /* NULL: the columns cannot grow */
+        p2pi_column_version used, of_model, next;
+        uint64_t stamp;     /* of the exchange, when `next` was prepared */
+        p2p_text reference; /* the data option */
+    } growth;
 } p2pi_tables;
 
 /* ---- loading.c */
@@ -53,17 +70,41 @@ typedef struct {
 p2p_status p2pi_loading_begin(p2pi_tables *self, const p2p_node_config *config);
 /** Returns true if the configuration allows the aggregator to use the column preconditioner. */
 bool p2pi_loading_wants_precond(const p2pi_node_state *node);
+/** Create the swarm's problem for these rows. */
+p2p_status p2pi_loading_open_problem(const p2pi_node_state *node, const p2p_data *rows, p2p_problem **out);
+/** Give the node the problem of provider->data, and destroy it again. */
+p2p_status p2pi_loading_make_problem(p2pi_tables *self);
+void p2pi_loading_close_problem(p2pi_tables *self);
 /** Operations of the provider. */
 void p2pi_loading_start(p2pi_provider *provider);
 p2p_status p2pi_loading_advance(p2pi_provider *provider, bool is_greeted);
 p2p_status p2pi_loading_dry_run(p2pi_provider *provider);
+
+/* ---- column_versions.c */
+
+/** Once the columns are pooled, declare the levels of the scan, and get the columns to use. P2P_EREFUSED, P2P_ENOMEM. */
+p2p_status p2pi_column_versions_begin(p2pi_tables *self, const p2pi_profile **columns);
+void p2pi_column_versions_free(p2pi_tables *self);
+/** Replace the version in use by `next`. */
+void p2pi_column_versions_advance(p2pi_tables *self);
+/** `list` must outlive the version. NULL stands for the lists of the present members. P2P_EREFUSED, P2P_ENOMEM. */
+p2p_status p2pi_column_version_make(const p2pi_tables *self, p2pi_column_version *out, const p2pi_span *list);
+void p2pi_column_version_clear(p2pi_column_version *self);
+
+/* ---- column_growth.c */
+
+/** Operations of the provider. */
+bool p2pi_column_growth_review(p2pi_provider *provider);
+p2p_status p2pi_column_growth_regrow(p2pi_provider *provider);
+p2p_status p2pi_column_growth_carry(p2pi_provider *provider, p2p_view saved, p2p_vec x);
+bool p2pi_column_growth_differs(const p2pi_provider *provider, size_t i);
 
 /* ---- table_notes.c */
 
 /** Remember the scanned rows as the reference for the next reload. P2P_ENOMEM. */
 p2p_status p2pi_table_notes_take_rows(p2pi_tables *self);
 /** Operations of the provider. */
-p2pi_span p2pi_table_notes(p2pi_provider *provider);
+p2p_status p2pi_table_notes(p2pi_provider *provider, p2pi_span *out);
 p2p_status p2pi_table_notes_restore(p2pi_provider *provider, p2pi_span notes);
 
 /* ---- site_policy.c */

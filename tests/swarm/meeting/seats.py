@@ -339,9 +339,7 @@ def hangup_after_termination():
 
 
 def other_columns():
-    """A guest with another column is refused before it gets a seat. One with an unknown level fails only after its
-    admission, so its seat has to be freed for the next guest.
-    """
+    """A guest with another column is refused before it gets a seat. One with a new level adds it to the model."""
 
     def write(site, column="ward", level="west"):
         rows = [f"{a},{['east', level][b > 0]},{y}\n" for a, b, _, y in site.rows]
@@ -361,11 +359,12 @@ def other_columns():
     assert (first.folder / "m/swarm.yaml.cards").read_text() == cards
     write(guest, level="north").join(ticket)
     assert first.ends("into") == 0
-    assert guest.ends() != 0 and not guest.model() and "north" in guest.log().splitlines()[-1]
+    until(lambda: all("ward=north" in site.model().get("coefficients", {}) for site in (second, guest)))
     assert "all 3 seats are taken" in first.run("invite", "--into", "m", "--yes")[1]
     assert first.run("admit", "m", "--remove", guest.name)[0] == 0
     first.admit(write(Site("s2")))
     until(lambda: has_converged(second.model()) and second.model()["members"] == [0, 1, 2])
+    until(lambda: "ward=north" not in second.model()["coefficients"])
 
 
 def removal():

@@ -36,3 +36,12 @@ p2pi_continuous_hooks_before_round(p2pi_machine *self)
     return self->node.round < LAST_ROUND_OF_SESSION ||
            !p2pi_shutdown_restart(self, P2PI_RESTART_LAST_ROUND, "it reached its round limit");
 }
+
+void
+p2pi_continuous_hooks_tick(p2pi_machine *self)
+{
+    const bool is_open = self->node.phase <= P2PI_RUNNING && self->node.phase != P2PI_WITHDRAWING;
+
+    if (is_open && p2pi_provider_review(self->provider))
+        p2pi_shutdown_restart(self, P2PI_RESTART_COLUMNS, "the levels or classes of the sites have changed");
+}

@@ -12,5 +12,7 @@
 bool p2pi_continuous_hooks_after_hop(p2pi_machine *self);
 /** Before each round. Returns false if the session has ended. */
 bool p2pi_continuous_hooks_before_round(p2pi_machine *self);
+/** At the end of each tick. The session ends if the sites' levels or classes have changed. */
+void p2pi_continuous_hooks_tick(p2pi_machine *self);
 
 #endif

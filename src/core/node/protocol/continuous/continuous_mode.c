@@ -144,9 +144,9 @@ static void
 save(p2pi_machine *self)
 {
     self->continuous.state.columns = p2pi_provider_columns(self->provider);
-    self->continuous.state.notes = p2pi_provider_notes(self->provider);
     if (self->continuous.path == NULL ||
-        p2pi_state_file_write(&self->continuous.state, self->continuous.path) == P2P_OK)
+        (p2pi_provider_notes(self->provider, &self->continuous.state.notes) == P2P_OK &&
+         p2pi_state_file_write(&self->continuous.state, self->continuous.path) == P2P_OK))
         self->continuous.failures = 0;
     else if (p2pi_worth_a_line(++self->continuous.failures))
         p2pi_node_log(&self->node, P2P_LOG_WARNING, "the state of the node could not be saved: %s", p2p_last_error());
@@ -174,6 +174,31 @@ p2pi_continuous_found(p2pi_machine *self)
     P2P_TRY(copy_model(self, &state->model, p2pi_engine_iterate(self->engine)));
     node->has_saved_startup = true;
     save(self);
+    return P2P_OK;
+}
+
+/* The file changes only in p2pi_continuous_found, so it always has a model together with its columns. */
+p2p_status
+p2pi_continuous_carry_model(p2pi_machine *self)
+{
+    p2pi_continuous_state *state = &self->continuous.state;
+    const p2p_view saved = p2p_view_of(state->model);
+
+    if (!self->provider->must_carry)
+        return P2P_OK;
+    const p2p_vec x = { p2pi_arena_array(self->arena, self->node.dim, sizeof(double)), self->node.dim, P2P_F64 };
+
+    P2P_TRY(p2pi_arena_status(self->arena));
+    state->model = x;
+    if (p2pi_provider_carry(self->provider, saved, x) == P2P_OK) {
+        p2pi_node_log(&self->node, P2P_LOG_NOTICE, "continuing from the present model, now with %zu parameters",
+                      x.dim);
+        return P2P_OK;
+    }
+    p2pi_node_log(&self->node, P2P_LOG_NOTICE, "the present model cannot be carried over to the new levels: %s",
+                  p2p_last_error());
+    memset(x.data, 0, x.dim * sizeof(double));
+    state->members = 0;
     return P2P_OK;
 }
 

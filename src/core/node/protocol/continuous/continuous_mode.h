@@ -25,6 +25,8 @@ void p2pi_continuous_report(const p2pi_machine *self);
  * When the rounds begin, create and save the state if the run plan needs it and it does not exist yet. P2P_ENOMEM.
  */
 p2p_status p2pi_continuous_found(p2pi_machine *self);
+/** Before joining from the state, convert its model if the levels or classes have changed. P2P_ENOMEM. */
+p2p_status p2pi_continuous_carry_model(p2pi_machine *self);
 /** Delete the state, because the run turns out to have no convergence checks. */
 void p2pi_continuous_forget(p2pi_machine *self);
 
