@@ -26,7 +26,7 @@ typedef struct {
     p2p_data *tested;
     const p2p_data *shards[CLUSTER_CAPACITY];
     p2p_problem *problem; /* NULL: the site reads its file */
-    size_t models, rounds;
+    size_t models, rounds, dim;
     double x[FEATURES];
     p2p_verdict_record verdict; /* of x */
 } site;
@@ -45,6 +45,7 @@ on_model(void *user, const p2p_report *report)
     site *s = user;
 
     s->models++;
+    s->dim = report->x.dim;
     s->verdict = p2p_report_record(report);
     memcpy(s->x, report->x.data, sizeof s->x);
 }
@@ -274,6 +275,63 @@ START_TEST(a_reload_causes_one_fit)
 }
 END_TEST
 
+/* In the second case, the site is waiting for a fit, and so has only the columns of the previous one. */
+START_TEST(a_reload_in_other_units_is_refused)
+{
+    begin(NODES, NULL, NULL);
+    const p2p_node_config config = config_of(1);
+    site_table *t = &world.sites[1].table;
+    char path[PATH];
+    p2p_data *rows;
+
+    if (_i == 1) {
+        cluster_kill(&world.cluster, 3);
+        reload(0);
+        run(SOON);
+    }
+    for (size_t i = 0; i < ROWS; i++)
+        t->a[i][0] *= 18;
+    ck_ok(table_write(t, path_of(1, path)));
+    ck_assert_int_ne(p2p_node_check_successor(world.cluster.node[1], &config, NULL, &rows), P2P_OK);
+    ck_assert_msg(strstr(p2p_last_error(), "other units") != NULL, "%s", p2p_last_error());
+}
+END_TEST
+
+static void
+write_classes(size_t rank, size_t classes)
+{
+    site_table *t = &world.sites[rank].table;
+    char path[PATH];
+
+    for (size_t i = 0; i < ROWS; i++)
+        t->y[i] = i % 5 == 0 ? (double)(i / 5 % classes) : t->a[i][0] > 0;
+    ck_ok(table_write(t, path_of(rank, path)));
+}
+
+/* The first site with the class stays, although the fits go on without it. */
+START_TEST(a_new_class_is_used_once_two_sites_have_it)
+{
+    prepare(NODES, "problem", "softmax:lambda=0.1");
+    for (size_t rank = 0; rank < NODES; rank++)
+        write_classes(rank, 3);
+    start_all();
+    run(2 * SOON);
+    const size_t dim = p2p_node_solution(world.cluster.node[0]).dim;
+
+    for (size_t rank = 1; rank <= 2; rank++) {
+        ck_assert_uint_eq(world.sites[0].dim, dim);
+        write_classes(rank, 4);
+        reload(rank);
+        run(HOUR / 4);
+    }
+    for (size_t rank = 0; rank < NODES; rank++) {
+        ck_assert_uint_eq(world.sites[rank].dim, dim / 3 * 4);
+        ck_assert_mem_eq(world.sites[rank].x, world.sites[0].x, sizeof world.sites->x);
+    }
+    expect_rest();
+}
+END_TEST
+
 /* The kills hit the start-up, the rounds, the certification and the rest, and one to three sites. */
 START_TEST(killed_sites_come_back_by_themselves)
 {
@@ -432,6 +490,8 @@ main(void)
     tcase_add_checked_fixture(tc, NULL, clean_up);
     tcase_add_test(tc, a_service_publishes_once_and_rests_until_it_is_stopped);
     tcase_add_loop_test(tc, a_reload_causes_one_fit, 0, 2);
+    tcase_add_loop_test(tc, a_reload_in_other_units_is_refused, 0, 2);
+    tcase_add_test(tc, a_new_class_is_used_once_two_sites_have_it);
     tcase_add_loop_test(tc, killed_sites_come_back_by_themselves, 1, NODES);
     tcase_add_test(tc, a_site_that_has_missed_a_fit_catches_up);
     tcase_add_test(tc, one_member_cannot_keep_the_others_busy);

@@ -34,6 +34,7 @@ typedef struct {
     p2pi_column_statistics *column_statistics; /* NULL unless the sites pool their columns */
     const p2p_data *tested;                    /* the rows of this scan as read by a dry run, or NULL */
     p2pi_scan *used_scan;                      /* kept for p2pi_provider_renew once the rows are read, or NULL */
+    p2pi_span last_columns;                    /* of the previous fit, for the test of a reload during a start-up */
     bool is_dry_run;
     p2pi_column_precond precond;
     p2pi_differences *logged; /* NULL until the columns are pooled */
