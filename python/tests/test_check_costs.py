@@ -170,7 +170,8 @@ def test_a_near_start_costs_no_more(make, dim):
     """The margin is for the step size, whose probes vary by a few from run to run. Another check would cost about 20.
 
     The nearest starts end close to the noise level. The stationarity test then continues down to it, and each of its
-    probes lasts several rounds, so only the gradients are comparable.
+    probes lasts several rounds, so only the gradients are comparable. To the default method, such a start of a large
+    problem looks like an offset, which may hide a valley. Its search for one still costs less than a cold acold.
     """
     problem = make(dim)
     direction = np.random.default_rng(1).normal(size=dim)
@@ -178,7 +179,8 @@ def test_a_near_start_costs_no_more(make, dim):
     default_points = points_of_run(problem, np.zeros(dim))[1]
     for digits in range(1, 17):
         start = problem[1] + 10.0**-digits * direction
-        assert len(points_of_run(problem, start)[1]) <= len(default_points), digits
+        limit = len(cold_points) // 2 if dim > 128 and digits >= 9 else len(default_points)
+        assert len(points_of_run(problem, start)[1]) <= limit, digits
         near, points = points_of_run(problem, start, method="acold")
         assert len(points) <= len(cold_points) + 5, digits
         assert near.nit <= cold.nit or digits >= 10, digits

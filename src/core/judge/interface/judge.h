@@ -83,8 +83,9 @@ typedef struct {
     bool is_ending;       /* a result has ended the run */
     bool lacks_start;     /* this site has joined, and has not yet seen a check begin */
     bool has_handed_over;
-    bool repeats;       /* a finished run has resumed, and its stored solution replaces the mean */
-    bool had_converged; /* with `repeats`: that run had met its tolerance */
+    bool first_had_absences; /* which may be why it has handed over */
+    bool repeats;            /* a finished run has resumed, and its stored solution replaces the mean */
+    bool had_converged;      /* with `repeats`: that run had met its tolerance */
 } p2pi_check_facts;
 
 /** What the root asks of every site at an evaluation point. */

@@ -485,8 +485,14 @@ stage_of(const p2pi_judge *self, const p2pi_assessment *a)
         return P2PI_WALK_FAN;
     if (!isnan(mean_value(self)))
         return P2PI_WALK_SCREEN;
-    /* Slopes are dear, but gossip-lbfgs may have stalled at a point of inflection. Test: test_a_run_passes_an_inflection. */
-    return self->facts.has_handed_over && a->found.measure == P2P_MEASURE_ERROR_IN_X ? P2PI_WALK_FAN : P2PI_NO_WALK;
+    /*
+     * Slopes are dear, but gossip-lbfgs may have stalled at a point of inflection. Faults explain its hand-over too,
+     * and a site that keeps restarting would never finish its walks.
+     * Tests: test_a_run_passes_an_inflection, test_applications_that_keep_restarting_get_a_verdict.
+     */
+    const bool has_stalled = self->facts.has_handed_over && !self->facts.first_had_absences;
+
+    return has_stalled && a->found.measure == P2P_MEASURE_ERROR_IN_X ? P2PI_WALK_FAN : P2PI_NO_WALK;
 }
 
 /* The objective may have changed since the witness: in continuous mode, or if a site has left or returned. */

@@ -158,6 +158,7 @@ p2pi_check_facts_of(const p2pi_checker *self)
                                .is_ending = s->wave == P2PI_WAVE_END,
                                .lacks_start = self->lacks_start,
                                .has_handed_over = node->has_handed_over,
+                               .first_had_absences = node->first_method.had_absences,
                                .repeats = self->repeats,
                                .had_converged = self->had_converged };
 }
