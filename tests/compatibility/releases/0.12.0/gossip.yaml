@@ -11,11 +11,11 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "gGwjLN=Pt0pX%gUm4eh=B4QC#Sk2]XBW%#.nNlpO"
-    signing-key: "{$+/-D>irJUGarQ>d6(WiwC]m=a-vyZvlU2^cDj{"
+    key: "5AkD@easHpuFv>lT=}#]StArVU+ndTwL0S)MvffT"
+    signing-key: "<22:bcm3#&f4mV<N:w1(FHAU#WzC$OB0FV}.5>k?"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: ":&tw#ag^3q21%oqNkXV*K@NP@<r{(1bUr5&j(XL0"
-    signing-key: "@pvGC{fW4&6UCYQ4zLg#(%</PC]J{dB1eGE&}dsV"
+    key: "9dr?P]ln@f7W*!aw}-m^o&ZA=7hbQF??L6=nz:Q+"
+    signing-key: "}Pyhdu}CB3dvkU!>f6ZH>CLCqB2/M[lTa=T6pHFG"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "+<AoeWQb7kUHXB-LbXU3O]6Uj{yg7+VM/{!KTnE@"
-    signing-key: "WvD{q87Gh:bWIDBWh=rg[kt++OLlQj%1UPcCd.:P"
+    key: "<gecBkT?oJa9AbC*M7IqnCm9-(RFGXN:7lt(MsOE"
+    signing-key: "zI1(%Ugzj*OK6n0m9lP%rz8$Afiwg/0>[QFdsULX"

@@ -13,8 +13,8 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "ajlq5fS$C{GA+DMh$Q5d(cD/}.S(9/IPkIBXCe8*"
-    signing-key: "mbQf2i=H=?}arbT):c!a)<M8{F-*Uv3)#TroB?]^"
+    key: "FBkb*z<%9HVMzL3jVpJKzsCNMh8%bI=*qzfLWMTg"
+    signing-key: "OxNx-[a7MgT8+<0XS}?q^+t[Y:VK&A>5&md+e7N@"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "vz>t$]gO[J@J3Xvr*qc2O2KQd83[r^Z@-!-fjIZv"
-    signing-key: "v.017HZ%F@NZ0tf7]O%Gqj--r92^A6rpRTb&JwP!"
+    key: "/X[}wQUqIibhyNQN-?I%gp[-<>$uwY8M2!@T.*l-"
+    signing-key: "*izIC6f4ARE4diG=.xz]6?Cj)ugFMc^MsH%U<KMS"

@@ -19,11 +19,11 @@ columns: |2
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "xl8o[(V1RK[lsCI0PLOLSj9m{dq%w&&f]$k>)Pa8"
-    signing-key: "z&BELFg9b$v@[+apYGceEw}pH7U?8^pm}J}nQ6f/"
+    key: "ze}i?O^K=S=P?dn7c.3z>G0AYpwgA8/O>cm-2#B3"
+    signing-key: "TC$3vGVq/:CuIORHQbSb1uW.ISKMQ[y+(wRQV-*K"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "zj(<y)&O9B<zKVXm([1Fv9ts-u*D1:8^Bl0ppzhQ"
-    signing-key: "15}ts8KeejM6&j<cu?X+oZ&xg2?{?<w8cyEI1}]:"
+    key: "uF=V<qV=42QFJP(+AX6z8t(tDIyv<l[Y&6RzNUDY"
+    signing-key: "]CkA5YT#pls/93#g%BkHlhaL$tHonpT{W]9[A{<Q"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "{PtFxHuWoBL00a7TEy{I[oV@aUfmx5Ts9[CAyiqS"
-    signing-key: "-5^KRa+)9w.yvHcwolNb0!RY3oTJc4d$#4pKTZ29"
+    key: "7Tc!6Dt}gU^A+lbO+S>v+-l.k>:1zWx{dGn&M2ne"
+    signing-key: "az^H@^xssFgKEl7D9qT6Yv)s5SKDlhvXGCqmMfgc"

@@ -9,7 +9,7 @@ shard: "own"
 rounds: unlimited
 connect-timeout: 14 d
 max-nodes: 3
-admission-key: "biKzuMJ:<Dfh+kE@z2&5T{hB/O4tSbIZm4euP=(0 b3539b27053fdb693561eb4e"
+admission-key: "(}p)n]$z/7MSI2oiXt=}3fHIr+MFx6(3A.XpCK@d 0b219283911f907e7b9180ca"
 
 # The columns that each site's data set must contain.
 columns: |2
@@ -23,9 +23,9 @@ columns: |2
 nodes:
   - name: "a"
     endpoint: "tcp://127.253.0.1:5600"
-    key: "@^/YWqH^ZsG6nm+A>Eka]5TK%X/lc={nxZd]?2Nn"
-    signing-key: "biKzuMJ:<Dfh+kE@z2&5T{hB/O4tSbIZm4euP=(0"
+    key: "<b.tbe*21{?9HN0LJnk6-:9.49kD}AVvyJvbo{t6"
+    signing-key: "(}p)n]$z/7MSI2oiXt=}3fHIr+MFx6(3A.XpCK@d"
   - name: "b"
     endpoint: "tcp://127.253.0.1:5601"
-    key: "yh$]&ikA6?iun8rF5+=6fp!3MQzMR:ne-yv=jAJj"
-    signing-key: "zR&{ro(.Q#^X79OFxr/]T:Pe{txRQMk4&@zPDfz!"
+    key: "t%C]6J##@C(17l/z{S8cM3HD&*5xtfX!&+C&!G6P"
+    signing-key: "S@KrbjrpHvpmjtk)enw}(7)<&qm0!xN.9E.SsY!}"

@@ -9,7 +9,7 @@ shard: "own"
 rounds: unlimited
 connect-timeout: 14 d
 max-nodes: 3
-admission-key: "biKzuMJ:<Dfh+kE@z2&5T{hB/O4tSbIZm4euP=(0 b3539b27053fdb693561eb4e"
+admission-key: "(}p)n]$z/7MSI2oiXt=}3fHIr+MFx6(3A.XpCK@d 0b219283911f907e7b9180ca"
 
 # The columns that each site's data set must contain.
 columns: |2
@@ -23,13 +23,13 @@ columns: |2
 nodes:
   - name: "a"
     endpoint: "tcp://127.253.0.1:5600"
-    key: "@^/YWqH^ZsG6nm+A>Eka]5TK%X/lc={nxZd]?2Nn"
-    signing-key: "biKzuMJ:<Dfh+kE@z2&5T{hB/O4tSbIZm4euP=(0"
+    key: "<b.tbe*21{?9HN0LJnk6-:9.49kD}AVvyJvbo{t6"
+    signing-key: "(}p)n]$z/7MSI2oiXt=}3fHIr+MFx6(3A.XpCK@d"
   - name: "b"
     endpoint: "tcp://127.253.0.1:5601"
-    key: "yh$]&ikA6?iun8rF5+=6fp!3MQzMR:ne-yv=jAJj"
-    signing-key: "zR&{ro(.Q#^X79OFxr/]T:Pe{txRQMk4&@zPDfz!"
+    key: "t%C]6J##@C(17l/z{S8cM3HD&*5xtfX!&+C&!G6P"
+    signing-key: "S@KrbjrpHvpmjtk)enw}(7)<&qm0!xN.9E.SsY!}"
 
 # The signed peer records that filled or emptied seats. See p2popt-membership(7).
 cards: |
-  171bde1852748c72f5c023f4d21ba3ca165ee9ec64b2f853fb9aec58b246a3bfe3ef692b3d4b9636f0ef5fb8dca881dd8fe2f8c8049c9daa1d43640fc7b13d07 2 1 ZIDjNwrD%c)^mo-Px.hhutg48dXYV02X3?ObJmxm &>gRLsA#.b31$%=9BlBWpDMaEXyW[NfxggN4%<}/ tcp://127.253.0.1:5602 c
+  8ead8beb8ecd851a831ebb3b265f0f7a8bf3f48d83115952679a4d09a7c540eda79e4293201e53fa5aee68a85836baa4d2043942f18985d13731684223097e0f 2 1 Ft.6Wz*WTE(#TiS(O.r9t36Cddt%h2:{3]-C3}Tm 290ofbVp}Jl/{-1T94xj>O[dy:$4?8D3F>Z=v?pM tcp://127.253.0.1:5602 c
