@@ -274,7 +274,7 @@ typedef struct {
     /**
      * In continuous mode (rounds=unlimited), receives each converged model, that is, the point of a convergence check
      * that met the tolerance and included more than half of the members. The report's verdict contains the optimality
-     * measure and those members.
+     * measure and those members. With `max-byzantine`, it receives the model of each certified fit.
      */
     p2p_report_fn *on_model;
     p2p_health_fn *on_health;
