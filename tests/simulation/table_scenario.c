@@ -323,7 +323,8 @@ open_site(scenario *self, site *s, const char *const *method, const char *return
         return st;
     mkdir(path_in(s->checkpoints, s, "saved"), 0700);
     table_draw(&self->tables[s->rank], &self->random);
-    snprintf(data, sizeof data, "csv:label=y:%s", path_in(path, s, "rows.csv"));
+    /* Each site has unrelated slopes, which can look like other units by chance. */
+    snprintf(data, sizeof data, "csv:label=y,differs=y/age/dose/weight:%s", path_in(path, s, "rows.csv"));
     st = table_write(&self->tables[s->rank], path);
     return st == P2P_OK ? cluster_describe(&s->swarm, self->cluster.count, keys) : st;
 }

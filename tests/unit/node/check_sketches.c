@@ -26,7 +26,7 @@ typedef struct {
 
 static const setting settings[] = {
     { "method=acold", P2P_F64, FREE, .spread = 1, .steepest = 1e4, .forges = NO_FORGERY, .rounds = 300 },
-    { "method=acold", P2P_F64, FREE, .spread = 1e4, .steepest = 1e4, .forges = NO_FORGERY, .rounds = 300 },
+    { "method=acold", P2P_F64, FREE, .spread = 1e4, .steepest = 1e4, .forges = NO_FORGERY, .rounds = 400 },
     { "method=acold", P2P_F32, FREE, .spread = 1, .steepest = 1e3, .forges = NO_FORGERY, .rounds = 300 },
     { "method=acold", P2P_F64, BOUNDS, .spread = 1, .steepest = 1e4, .forges = NO_FORGERY, .rounds = 300 },
     { "method=acold", P2P_F64, ONE_NORM, .spread = 1, .steepest = 1e4, .forges = NO_FORGERY, .rounds = 300 },
@@ -165,7 +165,8 @@ run_swarm(void)
 
 /*
  * The quadratic has six steep directions that no diagonal scaling can remove. The limits on the rounds are empirical:
- * the runs take 110 to 170 where 300 are allowed, and 230 to 420 where 1000 are.
+ * the runs take 110 to 170 where 300 are allowed, and 230 to 420 where 1000 are. With unequal units, the search for a
+ * valley at the end makes that 315.
  */
 START_TEST(steep_directions_cost_few_rounds)
 {
