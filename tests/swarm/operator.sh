@@ -10,6 +10,7 @@ check "only the newest 30 models are kept" scenario bounded_archive
 check "a refused reload is visible until it is resolved" scenario refusal
 check "a new level needs no operator, unless it is rare, and a broken export is refused" scenario new_level
 check "a stopped service reports its converged model" scenario clean_stop
+check "the dashboard sees the clean end of a resting robust service" scenario watched_stop
 check "a node whose run is over tells systemd that it is ready" scenario finished_run
 check "a node announces its end only after it has waited for a crashed site" scenario late_stopping
 plan

@@ -225,6 +225,32 @@ def clean_stop():
         assert "converged" in summary and not re.search("not converge|unchecked", summary)
 
 
+def watched_stop() -> None:
+    """The nodes of a robust service are resting whenever the page asks them, until they stop."""
+
+    def await_states(state: str) -> None:
+        for line in events:
+            states = re.findall(r'"state": ?"(running|ended|silent)"', line.decode())
+            assert "silent" not in states, line
+            if states.count(state) == 4:
+                return
+        raise AssertionError("the page has closed")
+
+    configure("--nodes 4 --max-byzantine 1 --rounds unlimited --data sample:heart")
+    nodes = [start(rank, f"--control c{rank}") for rank in range(4)]
+    until(lambda: all(read(f"m{rank}/model.json") for rank in range(4)))
+    with open("page.log", "w") as log:
+        command = [os.environ["P2POPT"], "status", "--web", "127.0.0.1:0", "s/swarm.yaml"]
+        PROCESSES.append(subprocess.Popen(command, stdout=log, stderr=log))
+    url = until(lambda: re.search(r"(http://\S+/)(\?\S+)\n", Path("page.log").read_text()))
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    with opener.open(f"{url[1]}events{url[2]}", timeout=PATIENCE) as events:
+        await_states("running")
+        p2popt("stop c0 c1 c2 c3")
+        await_states("ended")
+    assert [node.wait(PATIENCE) for node in nodes] == [0] * 4
+
+
 # ---- the service manager
 
 AS_IN_THE_UNIT = "--checkpoint m{}/saved --resume=auto"
