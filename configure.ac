@@ -10,6 +10,7 @@ AC_REQUIRE_AUX_FILE([tap-driver.sh])
 P2P_PARTS
 AC_PROG_CC
 AC_USE_SYSTEM_EXTENSIONS
+P2P_COMPILER
 AM_PROG_AR
 LT_INIT
 AC_PROG_AWK
@@ -29,7 +30,7 @@ AC_SEARCH_LIBS([sqrt], [m], [], [AC_MSG_ERROR([no math library])])
 AC_SEARCH_LIBS([iconv_open], [iconv], [], [AC_MSG_ERROR([no iconv])])
 AC_SEARCH_LIBS([dlopen], [dl], [], [AC_MSG_ERROR([no dlopen])])
 P2P_SYSTEM
-AS_CASE([$CC], [*clang*], [AC_CHECK_PROGS([CXX], [clang++])], [AC_CHECK_PROGS([CXX], [g++ c++])])
+AS_CASE([$CC], [*clang*], [AC_CHECK_PROGS([CXX], [clang++-22 clang++])], [AC_CHECK_PROGS([CXX], [g++ c++])])
 AM_CONDITIONAL([HAVE_CXX], [test -n "$CXX"])
 AC_CHECK_PROGS([MANDOC], [mandoc], [:])
 AC_CHECK_PROGS([DOT], [dot], [:])
@@ -55,7 +56,7 @@ AC_ARG_ENABLE([fuzz],
   [], [enable_fuzz=no])
 
 # Rounding is part of the contract: no fused multiply-add (doc/PORTABILITY.md).
-P2P_CFLAGS="-std=gnu11 -Wall -Wextra -fvisibility=hidden -fexceptions -ffp-contract=off"
+P2P_CFLAGS="-std=gnu23 -Wall -Wextra -fvisibility=hidden -fexceptions -ffp-contract=off"
 P2P_LDFLAGS=
 AS_IF([test "x$enable_werror" = xyes], [P2P_CFLAGS="$P2P_CFLAGS -Werror"])
 AS_IF([test "x$enable_sanitize" = xyes], [

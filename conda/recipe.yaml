@@ -22,7 +22,7 @@ build:
 
 requirements:
   build:
-    - ${{ compiler('c') }}
+    - gcc_${{ target_platform }} >=16
     - autoconf
     - automake
     - libtool

@@ -1,8 +1,10 @@
 # A project that uses an installed p2popt. Copy this folder, and run:
 #     cmake -B build && cmake --build build && build/embed
 # If p2popt is installed under a non-standard prefix, add -DCMAKE_PREFIX_PATH=PREFIX to the first command.
-cmake_minimum_required(VERSION 3.16)
+cmake_minimum_required(VERSION 4.4)
 project(p2popt-examples C)
+set(CMAKE_C_STANDARD 23)
+set(CMAKE_CXX_STANDARD 23)
 
 find_package(p2popt 0.6 REQUIRED)
 
@@ -14,7 +16,7 @@ target_link_libraries(plugin PRIVATE p2popt::p2popt m)
 file(GLOB sources *.c)
 list(FILTER sources EXCLUDE REGEX "/plugin\\.c$")
 foreach(source IN LISTS sources)
-  get_filename_component(program "${source}" NAME_WE)
+  cmake_path(GET source STEM program)
   add_executable(${program} "${source}")
   target_link_libraries(${program} PRIVATE p2popt::p2popt m)
 endforeach()

@@ -85,4 +85,4 @@ systems:
 # The wheel has its own build. Its test uses no build folder.
 wheels: export AUDITWHEEL = $(FRAMEWORKS)/bin/auditwheel
 wheels:
-	$(call tap,MAKEFLAGS= JOBS=1 ../tools/make-wheel "$$PWD/wheel" && SRCDIR=$$(cd .. && pwd) ../tests/wheel/wheel.sh)
+	$(call tap,MAKEFLAGS= JOBS=1 CC=$(WHEEL_CC) ../tools/make-wheel "$$PWD/wheel" && SRCDIR=$$(cd .. && pwd) ../tests/wheel/wheel.sh)

@@ -31,10 +31,20 @@ jobs:
         with:
           fetch-depth: 0
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - if: contains(fromJSON('["frameworks", "launchers", "systems", "wheels"]'), matrix.check)
-        uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v2
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
+      # With the sysroot /, the compilers of conda-forge use Debian's headers and libraries.
+      - name: GCC 16 and CMake 4.4
+        run: |
+          micromamba create -y -p /opt/gcc --override-channels -c conda-forge gxx_impl_linux-64=16
+          micromamba create -y -p /opt/cmake --override-channels -c conda-forge cmake=4.4
+          for name in cc gcc c++ g++; do
+              printf '#!/bin/sh\nexec /opt/gcc/bin/x86_64-conda-linux-gnu-%s --sysroot=/ "$@"\n' $name >/usr/local/bin/$name
+              chmod +x /usr/local/bin/$name
+          done
+          ln -s /opt/cmake/bin/cmake /usr/local/bin/
+          echo /opt/gcc/lib >/etc/ld.so.conf.d/00-gcc.conf && ldconfig
       - if: matrix.check == 'quick'
         run: tools/setup demo
       - run: tools/setup check-all ${{ matrix.check }}

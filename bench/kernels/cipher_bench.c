@@ -11,7 +11,7 @@
 static unsigned char chunk[1 << 20], key[32], nonce[24], tag[16];
 
 static void
-compare(const char *name, __typeof__(&crypto_aead_aes256gcm_encrypt_detached) encrypt, double box)
+compare(const char *name, typeof(&crypto_aead_aes256gcm_encrypt_detached) encrypt, double box)
 {
     double seconds;
 

@@ -1,8 +1,6 @@
 /* Wire format of the averager's messages. See averager_message.h. */
 #include "averager/averager_message.h"
 
-#include <stdbool.h>
-
 enum { KIND_BITS = 7, IS_LAST = 8, HAS_NOTE = 16 };
 
 static void

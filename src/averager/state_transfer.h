@@ -4,8 +4,6 @@
 
 #include "averager/averager_message.h"
 
-#include <stdbool.h>
-
 /** The giver. Its bytes are borrowed. */
 typedef struct {
     const uint8_t *bytes;

@@ -4,8 +4,6 @@
  */
 #include "averager/view_change.h"
 
-#include <stdbool.h>
-
 /* Nodes are classified by their task and by whether they are current. Each class is one bit of a mask. */
 #define CURRENT(task) (1u << (task))
 #define OUTDATED(task) (1u << 8 << (task))

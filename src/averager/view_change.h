@@ -18,8 +18,6 @@
 
 #include "averager/averager_message.h"
 
-#include <stdbool.h>
-
 typedef enum {
     P2PI_VIEW_AGAIN,
     P2PI_VIEW_GIVE,     /* to the chosen nodes */

@@ -7,8 +7,6 @@
 
 #include "compare/grid_text.h"
 
-#include <stdbool.h>
-
 /** The result of a setting. Lower is better, and the members decide in this order. */
 typedef struct {
     p2pi_setting setting;

@@ -3,7 +3,6 @@
 #define P2PI_GRID_TEXT_H
 
 #include <p2popt/status.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 enum { P2PI_GRIDS = 8, P2PI_GRID_VALUES = 32 };

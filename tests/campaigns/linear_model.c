@@ -9,7 +9,6 @@
  */
 #include <math.h>
 #include <p2popt.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

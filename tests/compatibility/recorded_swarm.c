@@ -15,8 +15,8 @@
 #include <string.h>
 
 /* The linker passes the calls of the library to these functions. */
-__typeof__(p2p_random_normal) __real_p2p_random_normal, __wrap_p2p_random_normal;
-__typeof__(p2pi_hello_compare) __real_p2pi_hello_compare, __wrap_p2pi_hello_compare;
+typeof(p2p_random_normal) __real_p2p_random_normal, __wrap_p2p_random_normal;
+typeof(p2pi_hello_compare) __real_p2pi_hello_compare, __wrap_p2pi_hello_compare;
 
 /* Handshakes and checkpoints have a hash of normal draws. Without their last digits, the hash fits every libm. */
 void

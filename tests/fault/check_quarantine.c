@@ -7,7 +7,6 @@
 
 #include <arpa/inet.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <sys/socket.h>
 #include <unistd.h>
 

@@ -9,7 +9,6 @@
 
 #include <math.h>
 #include <signal.h>
-#include <stdbool.h>
 #include <unistd.h>
 
 static crowd c;

@@ -31,8 +31,8 @@ typedef struct {
     size_t precond_len, sketch_len;
 } input_parts;
 
-_Static_assert(sizeof(p2pi_precond_head) == 48 && sizeof(p2pi_curvature_head) == 56,
-               "the files in corpus/precond must follow a change of these structs, or they test nothing");
+static_assert(sizeof(p2pi_precond_head) == 48 && sizeof(p2pi_curvature_head) == 56,
+              "the files in corpus/precond must follow a change of these structs, or they test nothing");
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len);
 

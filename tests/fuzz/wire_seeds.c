@@ -8,7 +8,6 @@
  */
 #include "fuzz_wire.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 
 static void

@@ -31,8 +31,8 @@ each_header_compiles() {
 }
 check "each installed header compiles on its own in C" each_header_compiles cc c11 c
 needs c++ "and in C++" each_header_compiles c++ c++17 cc
-check "the installed examples in C compile against them" compiles cc gnu11 "$examples"/*.c
-needs c++ "and so do those in C++" compiles c++ c++17 "$examples"/*.cc
+check "the installed examples in C compile against them" compiles cc gnu2x "$examples"/*.c
+needs c++ "and so do those in C++" compiles c++ c++23 "$examples"/*.cc
 
 # The compiler and the linker name the functions, so this test does not depend on the generator.
 functions() {

@@ -11,7 +11,7 @@
 static uint32_t digest;
 
 /* The linker passes the calls of the node to this function. A sum does not depend on the order of arrival. */
-__typeof__(p2pi_engine_hear) __real_p2pi_engine_hear, __wrap_p2pi_engine_hear;
+typeof(p2pi_engine_hear) __real_p2pi_engine_hear, __wrap_p2pi_engine_hear;
 
 p2p_status
 __wrap_p2pi_engine_hear(p2pi_engine *engine, size_t neighbour, uint32_t number, p2pi_message message)

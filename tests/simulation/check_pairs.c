@@ -508,8 +508,8 @@ static const struct {
     { CONVEX | SKIPS, P2P_APPROXIMATE, 0.03 },
     { CONVEX | WARM, P2P_CONVERGED, 1e-12 },
 };
-_Static_assert(COUNT(pairs) + 2 == FEATURES * (FEATURES - 1) / 2,
-               "only the two unsupported pairs have separate tests");
+static_assert(COUNT(pairs) + 2 == FEATURES * (FEATURES - 1) / 2,
+              "only the two unsupported pairs have separate tests");
 
 START_TEST(a_pair_has_its_documented_outcome)
 {

@@ -4,7 +4,6 @@
 
 #include <jansson.h>
 #include <math.h>
-#include <stdbool.h>
 #include <string.h>
 
 static const double rounding = 1e-12;

@@ -11,7 +11,6 @@
 #include "site_tables.h"
 
 #include <p2popt/internal/node_details.h>
-#include <stdbool.h>
 
 enum { SEATS = CLUSTER_MAX, TABLES_KEPT = 4, PARAMETERS_MAX = 16, SERVICE_PATH = FOLDER_MAX + 32 };
 

@@ -14,7 +14,6 @@
 #include "random_choice.h"
 #include "scratch_folder.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -10,7 +10,7 @@ mkdir -p .ci apps bench conda debian examples include man python/p2popt python/t
 for file in tools/lint .flake8 .eslintrc.json pyproject.toml; do cp "$SRCDIR/$file" $file || exit 99; done
 # The other linters have nothing to read in this tree.
 printf '#!/bin/sh\n' >tools/check-layers && chmod +x tools/check-layers
-for other in black clang-format clang-tidy shellcheck; do cp tools/check-layers ../bin/$other; done
+for other in black clang-format clang-tidy-22 shellcheck; do cp tools/check-layers ../bin/$other; done
 PATH=$work/bin:$PATH
 
 printf '%s\n' setup.py python/p2popt/__init__.py share/old.js >tools/lint-exempt

@@ -182,8 +182,11 @@ printf '#!/bin/sh\n' >"$work/bin/dpkg-query"
 printf '#!/bin/sh\necho 1000\n' >"$work/bin/id"
 large_packages() {
     try tools/setup "$@"
-    printf '%s\n' $last | grep -xE 'chromium|clang|python3-torch|slurmd|valgrind' | paste -s -d ' '
+    printf '%s\n' $last | grep -xE 'chromium|clang-22|python3-torch|slurmd|valgrind' | paste -s -d ' '
 }
+printf '#!/bin/sh\necho 14\n' >"$work/bin/gcc" && chmod +x "$work/bin/gcc"
+check "with an old gcc, the build needs clang" "$(large_packages build)" clang-22
+printf '#!/bin/sh\necho 16.2.0\n' >"$work/bin/gcc"
 check "check needs no large package" "$(large_packages check)" ""
 check "a named check needs only its packages" "$(large_packages check-all valgrind)" valgrind
 

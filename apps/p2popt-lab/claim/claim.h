@@ -4,8 +4,6 @@
 
 #include "trial/contest.h"
 
-#include <stdbool.h>
-
 enum { CLAIM_ITEMS = CONTESTANTS_MAX, CLAIM_TERMS = 12, CLAIM_FILE_SIZE = 8192, CLAIM_PATH_SIZE = 4096 };
 
 /** The index of no case or measure. */

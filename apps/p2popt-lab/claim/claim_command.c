@@ -9,7 +9,6 @@
 #include "common/terminal.h"
 #include "lab_commands.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 
 enum { OPTION_ALL = 256, OPTION_SHORT, OPTION_SEED, OPTION_JOBS, OPTION_OUTPUT };

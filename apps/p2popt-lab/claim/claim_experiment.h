@@ -4,8 +4,6 @@
 
 #include "claim/claim.h"
 
-#include <stdbool.h>
-
 enum { CLAIM_SEEDS = 30 };
 
 /** The seeds and the strictness of an experiment. */

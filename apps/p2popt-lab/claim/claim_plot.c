@@ -13,7 +13,7 @@ typedef struct {
     char labels[CLAIM_ITEMS][128];
 } claim_drawing;
 
-_Static_assert(CLAIM_TERMS <= CLAIM_ITEMS, "each term may be a series");
+static_assert(CLAIM_TERMS <= CLAIM_ITEMS, "each term may be a series");
 
 static void
 draw_curves(claim_drawing *d, const claim_experiment *e)

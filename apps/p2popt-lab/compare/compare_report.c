@@ -7,7 +7,6 @@
 #include "common/shell_word.h"
 
 #include <inttypes.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 

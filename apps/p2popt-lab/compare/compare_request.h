@@ -5,8 +5,6 @@
 #include "common/command.h"
 #include "trial/contest.h"
 
-#include <stdbool.h>
-
 enum { COMPARE_METHODS_MAX = CONTESTANTS_MAX - 1, COMPARE_OPTIONS_MAX = 100 };
 
 /** A method with the options that follow it. NULL: not given. */

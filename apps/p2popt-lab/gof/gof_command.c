@@ -6,7 +6,6 @@
 #include "gof/gof_test.h"
 #include "lab_commands.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 

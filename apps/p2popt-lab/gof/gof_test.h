@@ -10,8 +10,6 @@
 #include "gof/gof_statistic.h"
 #include "gof/gof_users.h"
 
-#include <stdbool.h>
-
 enum { GOF_ROUNDS_MAX = 64, GOF_AUTO = 99 /* bits or rounds that are not given */ };
 
 /** Users of one round: those whose number leaves the round's when divided by the rounds. */

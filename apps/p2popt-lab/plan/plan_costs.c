@@ -4,7 +4,6 @@
 #include "plan/plan_timing.h"
 
 #include <math.h>
-#include <stdbool.h>
 #include <stdlib.h>
 
 /* A message of one size. */

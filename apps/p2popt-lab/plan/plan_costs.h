@@ -6,8 +6,6 @@
 
 #include <p2popt/internal/all.h>
 
-#include <stdbool.h>
-
 /** A vector of normal numbers, on which all compressors are measured. */
 typedef struct {
     p2p_vec x;

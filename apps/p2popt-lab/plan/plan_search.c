@@ -4,7 +4,6 @@
 #include "plan/plan_search.h"
 
 #include <math.h>
-#include <stdbool.h>
 #include <string.h>
 
 /* ---- one compressor for all */

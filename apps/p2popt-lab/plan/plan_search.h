@@ -6,8 +6,6 @@
 
 #include "plan/step_model.h"
 
-#include <stdbool.h>
-
 enum { PLAN_GROUPS_MAX = 4 };
 
 /** A way to send a job's layers: groups has space for as many as there are layers. */

@@ -9,7 +9,6 @@
 #ifndef PLAN_TIMING_H
 #define PLAN_TIMING_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 enum { TIMING_TURNS = 20 };

@@ -2,7 +2,6 @@
 #include "plan/step_model.h"
 
 #include <math.h>
-#include <stdbool.h>
 
 enum { SHORT_HEADER = 6, SHORT_PAYLOAD_MAX = 4096 };
 

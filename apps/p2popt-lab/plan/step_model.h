@@ -9,7 +9,6 @@
 #ifndef STEP_MODEL_H
 #define STEP_MODEL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /** The communication pattern: ring all-reduce, ring all-gather, a parameter server, or gossip between neighbours. */

@@ -13,7 +13,6 @@
 #include "sweep/sweep_summary.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

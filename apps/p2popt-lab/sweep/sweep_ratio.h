@@ -4,8 +4,6 @@
 
 #include <p2popt/internal/all.h>
 
-#include <stdbool.h>
-
 enum { RATIO_TEXT = 256 };
 
 /** Whether a compressor has an option that sets the size of a message. */

@@ -6,8 +6,6 @@
 
 #include "trial/trial_outcome.h"
 
-#include <stdbool.h>
-
 typedef enum { MEASURE_FINAL, MEASURE_WHEN, MEASURE_TAIL } measure_reading;
 
 typedef struct {

@@ -6,8 +6,6 @@
 
 #include <p2popt/internal/all.h>
 
-#include <stdbool.h>
-
 /** A smaller suboptimality is a rounding error of f(x) - f*, which must decide nothing. It counts as this value. */
 #define TRIAL_GAP_MIN 1e-13
 /** The relative error that a known minimum may have. */

@@ -2,7 +2,6 @@
 #include "codec/compressor_class.h"
 #include "common/digits.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -3,7 +3,6 @@
 #define COMPRESSOR_CLASS_H
 
 #include <p2popt/internal/all.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 /** "unbiased (omega 1.25), sparse, random", or without the numbers; "none of the classes". */

@@ -2,7 +2,6 @@
 #ifndef BYTE_DIGEST_H
 #define BYTE_DIGEST_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

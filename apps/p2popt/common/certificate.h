@@ -4,8 +4,6 @@
 
 #include "common/command.h"
 
-#include <stdbool.h>
-
 /** As p2p_identity_new. After this function and after certificate_read, the process writes no core dump. */
 p2p_status certificate_new(p2p_identity *identity);
 

@@ -3,7 +3,6 @@
 #define CHILD_H
 
 #include <p2popt/internal/save.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <sys/types.h>
 

@@ -123,7 +123,7 @@ find_help(const command *self, int argc, char **argv)
     return 0;
 }
 
-static _Noreturn void
+[[noreturn]] static void
 answer(const command *self, int opt)
 {
     json_promise(false);

@@ -2,7 +2,6 @@
 #ifndef COMMAND_TABLE_H
 #define COMMAND_TABLE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /**

@@ -4,8 +4,6 @@
 
 #include "common/json_number.h"
 
-#include <stdbool.h>
-
 /**
  * While `promised` is true, a process that exits without calling json_print prints an object with "end": "failed" and
  * "error".

@@ -5,8 +5,6 @@
 #include <p2popt/internal/privacy.h>
 #include <p2popt/unstable/spec_traits.h>
 
-#include <stdbool.h>
-
 /** Returns true if the `shard` setting is "own", with or without options. */
 static inline bool
 has_local_data(const p2p_swarm *swarm)

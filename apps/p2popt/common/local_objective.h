@@ -4,8 +4,6 @@
 
 #include <p2popt/internal/all.h>
 
-#include <stdbool.h>
-
 /** Read the data named in the configuration once, and print advice about them. is_byzantine: nodes to exclude. */
 p2p_status local_objective_new(p2p_objective **out, const p2p_swarm *swarm, size_t nodes,
                                const unsigned char *is_byzantine);

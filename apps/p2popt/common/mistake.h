@@ -4,8 +4,6 @@
 
 #include <p2popt/status.h>
 
-#include <stdbool.h>
-
 static inline bool
 is_mistake(p2p_status status)
 {

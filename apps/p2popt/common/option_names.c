@@ -2,7 +2,6 @@
 #include "common/option_names.h"
 
 #include <p2popt/internal/swarm_details.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -3,7 +3,6 @@
 #define OUTPUT_FILE_H
 
 #include <p2popt/internal/all.h>
-#include <stdbool.h>
 #include <stdio.h>
 
 /** Make the folder, and those it is in, if they do not exist. P2P_EIO: files cannot be made there, either. */

@@ -8,7 +8,6 @@
 #define OWNER_MARK_H
 
 #include <p2popt/internal/save.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /** Add a mark to a save, or save it alone. P2P_EIO. */

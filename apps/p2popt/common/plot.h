@@ -4,8 +4,6 @@
 
 #include <p2popt/internal/all.h>
 
-#include <stdbool.h>
-
 /** A value y and its range. */
 typedef struct {
     double x, y, low, high;

@@ -10,8 +10,6 @@
 
 #include <p2popt/status.h>
 
-#include <stdbool.h>
-
 /** Begin an operation with a name such as "sweep". */
 void progress_begin(const char *format, ...) P2P_PRINTF(1, 2);
 /** Describe the state of the innermost operation. fraction: of its work, from 0 to 1; NaN: unknown. */

@@ -3,7 +3,6 @@
 #define SIDE_THREAD_H
 
 #include <pthread.h>
-#include <stdbool.h>
 
 typedef struct {
     pthread_t thread;

@@ -1,7 +1,6 @@
 /* All signal handling in the command-line tools. */
 #include "common/signals.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 static volatile sig_atomic_t stop_signal;

@@ -7,7 +7,6 @@
 
 #include <pthread.h>
 #include <signal.h>
-#include <stdbool.h>
 
 typedef void signals_handler(int number);
 

@@ -6,7 +6,6 @@
 
 #include <p2popt/internal/verdict_record.h>
 #include <p2popt/swarm.h>
-#include <stdbool.h>
 #include <stdio.h>
 
 /** What was run, and how it ended. */

@@ -8,8 +8,8 @@
 
 enum { VALUE_COLUMN = 16 };
 
-static _Thread_local bool is_capturing;
-static _Thread_local json_t *captured;
+static thread_local bool is_capturing;
+static thread_local json_t *captured;
 
 void
 summary_field(const char *label, const char *format, ...)

@@ -9,8 +9,6 @@
 
 #include <p2popt/internal/all.h>
 
-#include <stdbool.h>
-
 typedef struct {
     const char *path;
     char *text;

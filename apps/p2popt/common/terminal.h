@@ -3,7 +3,6 @@
 #define TERMINAL_H
 
 #include <p2popt/status.h>
-#include <stdbool.h>
 #include <stdio.h>
 
 typedef enum { STYLE_PLAIN, STYLE_HEADING, STYLE_COMMAND, STYLE_GOOD, STYLE_ERROR } terminal_style;

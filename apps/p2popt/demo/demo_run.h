@@ -4,8 +4,6 @@
 
 #include <p2popt/internal/all.h>
 
-#include <stdbool.h>
-
 enum { DEMO_LINE_SIZE = 512, DEMO_RUNS_AT_ONCE = 2 };
 
 typedef struct {

@@ -2,7 +2,6 @@
 #include "graph/topology_attackers.h"
 #include "common/terminal.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 

@@ -4,8 +4,6 @@
 
 #include <p2popt/internal/all.h>
 
-#include <stdbool.h>
-
 /**
  * Print the effect of `attackers` Byzantine nodes at the worst places.
  *

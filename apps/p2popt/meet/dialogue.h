@@ -4,8 +4,6 @@
 
 #include "common/command.h"
 
-#include <stdbool.h>
-
 /**
  * Find the terminal. Returns false if there is none.
  *

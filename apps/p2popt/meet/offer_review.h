@@ -4,8 +4,6 @@
 
 #include "operate/site_arguments.h"
 
-#include <stdbool.h>
-
 typedef struct {
     const command *cmd;
     site_arguments *site; /* a yes sets its allow_disclosure, if the run needs it */

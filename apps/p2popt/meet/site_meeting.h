@@ -9,8 +9,6 @@
 #include "operate/node_request.h"
 #include "run/failed_sites.h"
 
-#include <stdbool.h>
-
 enum {
     OPTION_SITE_NAME = 700,
     OPTION_SITE_HOST,

@@ -10,7 +10,6 @@
 #ifndef BLOCKED_OUTPUT_H
 #define BLOCKED_OUTPUT_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 /**

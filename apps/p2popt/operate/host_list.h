@@ -4,8 +4,6 @@
 
 #include <p2popt/internal/all.h>
 
-#include <stdbool.h>
-
 enum { HOSTS_MAX = 1024, HOST_SIZE = 244 };
 
 typedef struct {

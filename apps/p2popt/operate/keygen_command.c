@@ -3,7 +3,6 @@
 #include "common/certificate.h"
 
 #include <sodium.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

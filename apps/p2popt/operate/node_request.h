@@ -7,8 +7,6 @@
 #include "operate/site_arguments.h"
 #include "web/web_page.h"
 
-#include <stdbool.h>
-
 enum {
     OPTION_NODE_SWARM = 720,
     OPTION_NODE_RANK,

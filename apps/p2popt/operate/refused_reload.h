@@ -5,8 +5,6 @@
 #ifndef REFUSED_RELOAD_H
 #define REFUSED_RELOAD_H
 
-#include <stdbool.h>
-
 typedef struct {
     bool is_pending;
     char summary[128]; /* may leave the site */

@@ -2,8 +2,6 @@
 #ifndef SERVICE_NOTIFY_H
 #define SERVICE_NOTIFY_H
 
-#include <stdbool.h>
-
 /**
  * Send assignments, one a line ("READY=1\nSTATUS=round 5"), as one datagram to the socket that NOTIFY_SOCKET names.
  *

@@ -4,8 +4,6 @@
 
 #include "common/command.h"
 
-#include <stdbool.h>
-
 enum { OPTION_LIMITS = 650, OPTION_ALLOW_DISCLOSURE, OPTION_DRY_RUN };
 
 /* clang-format off */

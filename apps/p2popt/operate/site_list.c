@@ -4,7 +4,6 @@
 #include "common/certificate.h"
 
 #include <czmq.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>

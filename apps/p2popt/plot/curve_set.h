@@ -4,8 +4,6 @@
 
 #include "common/plot.h"
 
-#include <stdbool.h>
-
 /** Quantities before CURVE_GAP can be the x axis. */
 typedef enum {
     CURVE_ROUNDS,

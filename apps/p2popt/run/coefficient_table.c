@@ -1,7 +1,6 @@
 /* Writes a model's coefficient table to a file or the terminal. */
 #include "run/coefficient_table.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 enum { PRINTED_MAX = 60, OTHER_LINES_MAX = 8 };

@@ -8,7 +8,6 @@
 #include "run/failed_sites.h"
 
 #include <p2popt/internal/all.h>
-#include <stdbool.h>
 
 /** A save that may also move the earlier result aside. It starts zeroed. */
 typedef struct {

@@ -7,7 +7,6 @@
 
 #include <jansson.h>
 #include <p2popt/internal/all.h>
-#include <stdbool.h>
 
 #define ALLOW_MISSING_OPTION(opt)                                                                                    \
     {                                                                                                                \

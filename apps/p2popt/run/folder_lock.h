@@ -4,8 +4,6 @@
 
 #include <p2popt/internal/all.h>
 
-#include <stdbool.h>
-
 enum { ALL_RANKS = -1 };
 
 /**

@@ -4,7 +4,6 @@
 #include <math.h>
 #include <p2popt/internal/node_details.h>
 #include <p2popt/unstable/oracle.h>
-#include <stdbool.h>
 
 enum { PRINTED_MAX = 20 }; /* entries of a player. A longer list leaves out its zeros */
 

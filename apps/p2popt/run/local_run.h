@@ -14,8 +14,6 @@
 #include "run/site_work.h"
 #include "run/slow_links.h"
 
-#include <stdbool.h>
-
 typedef struct {
     run_request request;
     p2p_swarm *swarm;

@@ -7,7 +7,6 @@
 #include "run/slow_links.h"
 
 #include <math.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -4,8 +4,6 @@
 
 #include <p2popt/internal/all.h>
 
-#include <stdbool.h>
-
 typedef struct {
     double first_time;    /* of the first report. The time before it is not that of rounds */
     uint32_t first_round; /* of that report */

@@ -3,7 +3,6 @@
 #define REPORT_PIPE_H
 
 #include <p2popt/internal/all.h>
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* Both ends are one program, so records are structs as they lie in memory: a head, then length bytes. */

@@ -8,8 +8,6 @@
 #include "run/planned_kill.h"
 #include "web/web_page.h"
 
-#include <stdbool.h>
-
 typedef struct {
     const command *command;
     size_t nodes; /* 0: the topology or the data decide */

@@ -12,7 +12,6 @@
 #include "run/site_work.h"
 #include "run/slow_links.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 
 /** The fit of a regression, as p2popt predict measures it. */

@@ -4,7 +4,6 @@
 #include "common/json_output.h"
 #include "common/summary_field.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 enum { WARNINGS_MAX = 5 };

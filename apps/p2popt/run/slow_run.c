@@ -7,7 +7,6 @@
 #include <math.h>
 #include <p2popt/internal/node_details.h>
 #include <p2popt/unstable/spec_traits.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 

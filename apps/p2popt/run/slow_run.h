@@ -4,8 +4,6 @@
 
 #include <p2popt/internal/all.h>
 
-#include <stdbool.h>
-
 typedef struct {
     p2p_swarm *swarm;
     p2p_problem *const *parts; /* the problems that this process has, in double precision */

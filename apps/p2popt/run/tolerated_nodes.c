@@ -3,7 +3,6 @@
 
 #include "common/swarm_part.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

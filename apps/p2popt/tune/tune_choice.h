@@ -4,8 +4,6 @@
 
 #include <p2popt/internal/all.h>
 
-#include <stdbool.h>
-
 /** An empty text keeps the value of the request. */
 typedef struct {
     p2p_text method, compressor, topology, batch, timeout, rounds;

@@ -8,7 +8,6 @@
 #include "common/swarm_arguments.h"
 #include "tune/tune_report.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

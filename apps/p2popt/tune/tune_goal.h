@@ -4,8 +4,6 @@
 
 #include "tune/tune_request.h"
 
-#include <stdbool.h>
-
 typedef struct {
     goal_kind kind;           /* GOAL_NONE: f* is unknown, and the request has no goal */
     double target;            /* NaN: the automatic tolerance */

@@ -4,8 +4,6 @@
 
 #include "common/command.h"
 
-#include <stdbool.h>
-
 typedef enum { GOAL_NONE, GOAL_GAP, GOAL_LOSS, GOAL_ACCURACY, GOAL_TOLERANCE } goal_kind;
 
 enum { NAMED_MAX = 32 };

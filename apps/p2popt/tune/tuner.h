@@ -8,8 +8,6 @@
 
 #include "tune/tune_trial.h"
 
-#include <stdbool.h>
-
 typedef struct {
     tune_request *request;
     tune_goal goal;

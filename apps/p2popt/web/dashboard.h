@@ -8,8 +8,6 @@
 
 #include "web/swarm_view.h"
 
-#include <stdbool.h>
-
 typedef struct dashboard dashboard;
 
 #define NO_RANK SIZE_MAX

@@ -6,8 +6,6 @@
 #include <netinet/in.h>
 #include <p2popt/status.h>
 
-#include <stdbool.h>
-
 typedef struct {
     const char *option, *text; /* for errors, such as "web" and "8080" */
     char host[64];             /* as in a URL: "127.0.0.1" or "[::1]" */

@@ -3,7 +3,6 @@
 
 #include "common/json_number.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 
 struct share_view {

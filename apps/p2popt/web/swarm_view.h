@@ -5,8 +5,6 @@
 #include <jansson.h>
 #include <p2popt/internal/all.h>
 
-#include <stdbool.h>
-
 typedef struct swarm_view swarm_view;
 
 /** The topology is borrowed. simulated: the nodes have a virtual clock. Returns NULL without memory. */

@@ -28,7 +28,7 @@ static const struct {
     { "/dygraph.js", script, "javascript/dygraphs/dygraph.min.js", "libjs-dygraphs" },
 };
 
-_Static_assert(sizeof files / sizeof *files == WEB_FILES, "WEB_FILES counts the table");
+static_assert(sizeof files / sizeof *files == WEB_FILES, "WEB_FILES counts the table");
 
 p2p_status
 web_files_find(web_files *self)

@@ -5,8 +5,6 @@
 #include "common/command.h"
 #include "web/dashboard.h"
 
-#include <stdbool.h>
-
 #define WEB_OPTION(opt)                                                                                              \
     {                                                                                                                \
         "web", opt, "[ADDRESS]", "serve a live dashboard of the run [127.0.0.1, a free port]"                        \

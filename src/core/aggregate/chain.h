@@ -2,8 +2,6 @@
 #ifndef P2PI_CHAIN_H
 #define P2PI_CHAIN_H
 
-#include <stdbool.h>
-
 #include "core/aggregate/rule.h"
 #include "core/base/arena.h"
 

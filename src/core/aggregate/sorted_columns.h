@@ -2,8 +2,6 @@
 #ifndef P2PI_SORTED_COLUMNS_H
 #define P2PI_SORTED_COLUMNS_H
 
-#include <stdbool.h>
-
 #include "core/aggregate/columns.h"
 
 /**

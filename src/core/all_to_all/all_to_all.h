@@ -12,7 +12,6 @@
 
 #include <p2popt/node.h>
 #include <p2popt/unstable/simulator.h>
-#include <stdbool.h>
 
 enum { P2PI_PAGES_MAX = 16 };
 

@@ -5,8 +5,6 @@
 #ifndef P2PI_ALL_TO_ALL_METHOD_H
 #define P2PI_ALL_TO_ALL_METHOD_H
 
-#include <stdbool.h>
-
 #include "core/base/cursor.h"
 #include "core/engine/engine.h"
 

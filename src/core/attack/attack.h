@@ -8,7 +8,6 @@
 #include <p2popt/option.h>
 #include <p2popt/status.h>
 #include <p2popt/vector.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -8,7 +8,6 @@
 #define P2PI_BOARD_H
 
 #include <p2popt/vector.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 typedef struct p2pi_board p2pi_board;

@@ -5,8 +5,6 @@
 #ifndef P2PI_HOSTILE_LINK_H
 #define P2PI_HOSTILE_LINK_H
 
-#include <stdbool.h>
-
 #include "core/attack/forgery.h"
 
 typedef struct {

@@ -9,6 +9,7 @@
 #include "core/base/fail.h"
 #include "core/base/os/os_memory.h"
 
+#include <stdckdint.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,7 +22,7 @@ typedef struct arena_block {
 } arena_block;
 
 /* The padding holds the header. On macOS with arm64, the smallest padding lacks this number of bytes for it. */
-enum { EXCESS = sizeof(arena_block) > _Alignof(max_align_t) ? sizeof(arena_block) - _Alignof(max_align_t) : 0 };
+enum { EXCESS = sizeof(arena_block) > alignof(max_align_t) ? sizeof(arena_block) - alignof(max_align_t) : 0 };
 
 typedef struct scratch_array {
     struct scratch_array *next;
@@ -86,7 +87,7 @@ p2pi_arena_status(const p2pi_arena *self)
 void *
 p2pi_arena_take(p2pi_arena *self, size_t bytes)
 {
-    const size_t alignment = bytes >= LONG || (bytes > 0 && bytes % LINE == 0) ? LINE : _Alignof(max_align_t);
+    const size_t alignment = bytes >= LONG || (bytes > 0 && bytes % LINE == 0) ? LINE : alignof(max_align_t);
     const size_t size = EXCESS + alignment + bytes;
     arena_block *b;
 
@@ -112,7 +113,7 @@ p2pi_arena_array(p2pi_arena *self, size_t count, size_t size)
 {
     size_t bytes;
 
-    if (__builtin_mul_overflow(count, size, &bytes))
+    if (ckd_mul(&bytes, count, size))
         return refuse(self, SIZE_MAX);
     return p2pi_arena_take(self, bytes);
 }

@@ -3,7 +3,6 @@
 #define P2PI_ARENA_H
 
 #include <p2popt/status.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 typedef struct p2pi_arena p2pi_arena;

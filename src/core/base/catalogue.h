@@ -4,8 +4,6 @@
 
 #include "core/base/spec.h"
 
-#include <stdbool.h>
-
 /** Encloses a row of methods.def, compressors.def or aggregators.def whose code is in the catalogue. */
 #ifdef P2PI_WITHOUT_CATALOGUE
 #define P2P_CATALOGUE(name, row)

@@ -2,8 +2,6 @@
 #ifndef P2PI_CLOCK_H
 #define P2PI_CLOCK_H
 
-#include <stdbool.h>
-
 /** Seconds since an arbitrary start, never going back. */
 double p2pi_clock(void);
 

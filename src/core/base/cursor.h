@@ -5,7 +5,6 @@
 #ifndef P2PI_CURSOR_H
 #define P2PI_CURSOR_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>

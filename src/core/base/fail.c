@@ -5,13 +5,12 @@
 #include "core/base/text.h"
 
 #include <stdarg.h>
-#include <stdbool.h>
 #include <string.h>
 
 enum { MESSAGE_MAX = 1024 };
 
-static _Thread_local char message[MESSAGE_MAX];
-static _Thread_local bool stale; /* the message is older than the last callback */
+static thread_local char message[MESSAGE_MAX];
+static thread_local bool stale; /* the message is older than the last callback */
 
 const char *
 p2p_status_text(p2p_status status)

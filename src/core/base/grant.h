@@ -2,7 +2,6 @@
 #ifndef P2PI_GRANT_H
 #define P2PI_GRANT_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 typedef struct {

@@ -13,7 +13,7 @@
 /* Up to this dimension, a job takes milliseconds and is not worth a thread. */
 enum { BRIEF_DIM = 128 };
 
-static _Thread_local p2pi_keep_alive_timer *current;
+static thread_local p2pi_keep_alive_timer *current;
 
 p2pi_keep_alive_timer *
 p2pi_keep_alive_install(p2pi_keep_alive_timer *timer)

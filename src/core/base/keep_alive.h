@@ -9,7 +9,6 @@
 #ifndef P2PI_KEEP_ALIVE_H
 #define P2PI_KEEP_ALIVE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 typedef struct {

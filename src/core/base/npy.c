@@ -12,6 +12,7 @@
 #include "core/base/utf8.h"
 
 #include <errno.h>
+#include <stdckdint.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -56,8 +57,7 @@ read_size(text *t, size_t *value)
     skip_space(t);
     first = t->at;
     for (*value = 0; *t->at >= '0' && *t->at <= '9'; t->at++)
-        if (__builtin_mul_overflow(*value, (size_t)10, value) ||
-            __builtin_add_overflow(*value, (size_t)(*t->at - '0'), value))
+        if (ckd_mul(value, *value, (size_t)10) || ckd_add(value, *value, (size_t)(*t->at - '0')))
             return false;
     return t->at > first;
 }
@@ -195,7 +195,7 @@ read_shape(text *t, p2pi_npy *out)
     }
     if (out->rows == 0 || out->cols == 0)
         return malformed(&before, "at least one entry");
-    if (__builtin_mul_overflow(out->rows, out->cols, &bytes) || __builtin_mul_overflow(bytes, (size_t)8, &bytes))
+    if (ckd_mul(&bytes, out->rows, out->cols) || ckd_mul(&bytes, bytes, (size_t)8))
         return malformed(&before, "a shape that fits into memory");
     return P2P_OK;
 }
@@ -203,7 +203,7 @@ read_shape(text *t, p2pi_npy *out)
 static p2p_status
 complete_layout(const text *t, p2pi_npy *npy, p2pi_npy_layout *layout, bool fortran)
 {
-    if (__builtin_mul_overflow(npy->rows * npy->cols, layout->entry, &layout->bytes))
+    if (ckd_mul(&layout->bytes, npy->rows * npy->cols, layout->entry))
         return malformed(t, "a shape that fits into memory");
     layout->row_stride = fortran ? layout->entry : layout->entry * npy->cols;
     layout->col_stride = fortran ? layout->entry * npy->rows : layout->entry;

@@ -3,7 +3,6 @@
 #define P2PI_NPY_H
 
 #include <p2popt/vector.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

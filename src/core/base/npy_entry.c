@@ -3,7 +3,6 @@
 #include "core/base/utf8.h"
 
 #include <math.h>
-#include <stdbool.h>
 #include <string.h>
 
 static uint64_t

@@ -10,6 +10,7 @@
 #include <inttypes.h>
 #include <p2popt/internal/suggestion.h>
 #include <p2popt/internal/units.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -124,7 +125,7 @@ read_whole(const char *text, int64_t *value)
     if (*end == 'e' && strspn(end + 1, "0123456789") > 0)
         zeros = strtol(end + 1, &end, 10);
     for (; zeros > 0 && *value != 0; zeros--)
-        if (__builtin_mul_overflow(*value, 10, value))
+        if (ckd_mul(value, *value, 10))
             return false;
     return *end == '\0';
 }

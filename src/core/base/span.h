@@ -2,7 +2,6 @@
 #ifndef P2PI_SPAN_H
 #define P2PI_SPAN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 typedef struct {

@@ -3,7 +3,6 @@
 #define P2PI_STAGING_H
 
 #include <p2popt/status.h>
-#include <stdbool.h>
 
 enum { P2PI_PATH_SIZE = 4096 };
 

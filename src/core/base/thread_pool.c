@@ -6,7 +6,6 @@
 #include "core/base/numeric/flush.h"
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 

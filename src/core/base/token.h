@@ -6,6 +6,7 @@
 #include "core/base/span.h"
 
 #include <math.h>
+#include <stdckdint.h>
 
 /** Decimal digits with a value from `least` to `most`. */
 static inline bool
@@ -13,8 +14,8 @@ p2pi_token_size(p2pi_span token, size_t least, size_t most, size_t *value)
 {
     *value = 0;
     for (size_t i = 0; i < token.len; i++)
-        if (token.at[i] < '0' || token.at[i] > '9' || __builtin_mul_overflow(*value, (size_t)10, value) ||
-            __builtin_add_overflow(*value, (size_t)(token.at[i] - '0'), value))
+        if (token.at[i] < '0' || token.at[i] > '9' || ckd_mul(value, *value, (size_t)10) ||
+            ckd_add(value, *value, (size_t)(token.at[i] - '0')))
             return false;
     return token.len > 0 && *value >= least && *value <= most;
 }

@@ -4,8 +4,6 @@
 
 #include <p2popt/internal/units.h>
 
-#include <stdbool.h>
-
 /** As p2p_quantity_parse, but it sets no error. Returns true on success. */
 bool p2pi_quantity_read(p2p_quantity kind, const char *text, double *value);
 

@@ -7,8 +7,6 @@
 
 #include "core/base/cursor.h"
 
-#include <stdbool.h>
-
 /** Bytes of a number below 2^35, and of any number. */
 enum { P2PI_VARINT_MAX = 5, P2PI_VARINT64_MAX = 10 };
 

@@ -17,7 +17,6 @@
 #define P2PI_VI_STEP_H
 
 #include <p2popt/problem.h>
-#include <stdbool.h>
 
 /* The most changes of the active set. Each costs one linear solve, and a good model needs few. Chosen empirically. */
 enum { P2PI_PIVOTS_MAX = 96 };

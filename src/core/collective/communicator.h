@@ -2,8 +2,6 @@
 #ifndef P2PI_COMMUNICATOR_H
 #define P2PI_COMMUNICATOR_H
 
-#include <stdbool.h>
-
 #include "core/collective/hop.h"
 #include "core/collective/pool.h"
 #include "core/collective/radio.h"

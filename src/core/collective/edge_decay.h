@@ -18,8 +18,6 @@
 
 #include "core/collective/group.h"
 
-#include <stdbool.h>
-
 /** Before a round with noisy gradients. Returns true if the trust in an edge has changed. */
 bool p2pi_edge_decay_round(p2pi_group *group);
 /** Returns the trust in the edge to a neighbour. */

@@ -2,8 +2,6 @@
 #ifndef P2PI_ENCODING_H
 #define P2PI_ENCODING_H
 
-#include <stdbool.h>
-
 #include "core/collective/route.h"
 
 /** Open a transfer for each compressor. model has the flags, the stream and the drawer of the route. */

@@ -8,8 +8,6 @@
 
 #include <p2popt/vector.h>
 
-#include <stdbool.h>
-
 /** z = a y + b sum_j weight_j source_j, in the order of j; y is not read if a = 0. Sources are loose. */
 void p2pi_gossip_mix(double a, p2p_view y, double b, size_t count, const void *const *source, const double *weight,
                      p2p_vec z);

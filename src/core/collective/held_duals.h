@@ -17,8 +17,6 @@
 
 #include "core/collective/communicator.h"
 
-#include <stdbool.h>
-
 /** Returns true if the state has a dual vector for each edge, or if any state has. */
 bool p2pi_is_held(const p2pi_comm *comm, const p2pi_state *s);
 bool p2pi_holds_duals(const p2pi_comm *comm);

@@ -12,8 +12,6 @@
 
 #include "core/collective/route.h"
 
-#include <stdbool.h>
-
 /** P2P_ENOMEM. */
 p2p_status p2pi_restart_cycles_open(p2pi_comm *comm);
 /** Set all state of this node to 0, except for its iterate, which is already in the new variables. */

@@ -11,8 +11,6 @@
 #include "core/base/cursor.h"
 #include "core/collective/communicator.h"
 
-#include <stdbool.h>
-
 void p2pi_resync_drop(p2pi_comm *comm, size_t neighbour);
 /** The node joins a running swarm, and has no state but its iterate. delays: see p2pi_hold_nothing. */
 void p2pi_resync_join(p2pi_comm *comm, uint8_t delays);

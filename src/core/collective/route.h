@@ -5,8 +5,6 @@
 #ifndef P2PI_ROUTE_H
 #define P2PI_ROUTE_H
 
-#include <stdbool.h>
-
 #include "core/collective/gossip_kernels.h"
 #include "core/collective/shared_range.h"
 

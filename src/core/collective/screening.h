@@ -5,8 +5,6 @@
 #ifndef P2PI_SCREENING_H
 #define P2PI_SCREENING_H
 
-#include <stdbool.h>
-
 #include "core/collective/group.h"
 #include "core/collective/named_state.h"
 #include "core/collective/share_tally.h"

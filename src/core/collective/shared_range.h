@@ -16,8 +16,6 @@
 #ifndef P2PI_SHARED_RANGE_H
 #define P2PI_SHARED_RANGE_H
 
-#include <stdbool.h>
-
 #include "core/collective/communicator.h"
 
 typedef struct {

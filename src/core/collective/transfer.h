@@ -16,7 +16,6 @@
 #include "core/compress/echo.h"
 
 #include <p2popt/unstable/method.h>
-#include <stdbool.h>
 
 enum { P2PI_DOUBLINGS_MAX = 64, P2PI_SHORT_VECTOR = 4096 /* entries */ };
 

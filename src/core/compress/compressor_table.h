@@ -12,8 +12,6 @@
 #ifndef P2PI_COMPRESSOR_TABLE_H
 #define P2PI_COMPRESSOR_TABLE_H
 
-#include <stdbool.h>
-
 #include "core/base/arena.h"
 #include "core/compress/compressor_traits.h"
 #include "core/compress/echo.h"

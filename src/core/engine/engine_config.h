@@ -2,8 +2,6 @@
 #ifndef P2PI_ENGINE_CONFIG_H
 #define P2PI_ENGINE_CONFIG_H
 
-#include <stdbool.h>
-
 #include "core/collective/named_state.h"
 #include "core/collective/pool.h"
 #include "core/preconditioner/precond.h"

@@ -5,8 +5,6 @@
 #ifndef P2PI_GRADIENTS_H
 #define P2PI_GRADIENTS_H
 
-#include <stdbool.h>
-
 #include "core/engine/parts.h"
 #include "core/engine/stages.h"
 

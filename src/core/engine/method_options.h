@@ -2,8 +2,6 @@
 #ifndef P2PI_METHOD_OPTIONS_H
 #define P2PI_METHOD_OPTIONS_H
 
-#include <stdbool.h>
-
 #include "core/engine/part.h"
 
 /** Read the options before `start` of the method. */

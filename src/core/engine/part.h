@@ -6,8 +6,6 @@
 #ifndef P2PI_PART_H
 #define P2PI_PART_H
 
-#include <stdbool.h>
-
 #include "core/collective/route.h"
 #include "core/preconditioner/variables/coordinates.h"
 #include "core/problem/prox.h"

@@ -9,8 +9,6 @@
 #include "core/method/method_steps.h"
 #include "core/method/method_tables.h"
 
-#include <stdbool.h>
-
 /* Automatic parameters shared by cold and cold-vi, chosen empirically. */
 #define P2PI_DUAL_RATIO_MIN 0.02     /* dual / gossip is delta for a contractive compressor, but at least this */
 #define P2PI_ONE_BIT_DUAL_RATIO 0.04 /* the largest dual / gossip for one bit per entry */

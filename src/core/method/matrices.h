@@ -4,8 +4,6 @@
 
 #include <p2popt/unstable/method.h>
 
-#include <stdbool.h>
-
 /** For methods that store matrices. P2P_ENOTSUP: the dimension of the iterate is above `limit`. */
 p2p_status p2pi_check_matrix_size(const p2p_method_context *m, size_t limit);
 

@@ -4,8 +4,6 @@
 
 #include <p2popt/unstable/method.h>
 
-#include <stdbool.h>
-
 /** Return the vtable and the entry of method i, or NULL if there is no such method. */
 const p2p_method *p2pi_method_table(size_t i);
 const p2p_component_info *p2pi_method_entry(size_t i);

@@ -3,7 +3,6 @@
 #define P2PI_METHOD_TABLES_H
 
 #include <p2popt/unstable/method.h>
-#include <stdbool.h>
 
 /** A trait of the COLD family only: it measures its step size, and works with the scales of its problem. */
 enum { P2PI_METHOD_SCALES = 1 << 30 };

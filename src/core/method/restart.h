@@ -11,8 +11,6 @@
 
 #include "core/method/method_tables.h"
 
-#include <stdbool.h>
-
 typedef struct {
     int64_t every; /* option restart, in rounds; 0: never */
     p2p_vec x;     /* mean since the last restart */

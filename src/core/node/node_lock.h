@@ -8,8 +8,6 @@
 
 #include <p2popt/status.h>
 
-#include <stdbool.h>
-
 typedef struct p2pi_node_lock p2pi_node_lock;
 
 p2p_status p2pi_node_lock_new(p2pi_node_lock **out);

@@ -9,7 +9,6 @@
 #include <p2popt/status.h>
 #include <p2popt/vector.h>
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /** The owner initialises `lock` and the shape of x. */

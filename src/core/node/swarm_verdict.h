@@ -3,7 +3,6 @@
 #define P2PI_SWARM_VERDICT_H
 
 #include <p2popt/internal/verdict_record.h>
-#include <stdbool.h>
 
 /**
  * Choose the node whose verdict and model stand for a whole swarm. With `max-byzantine`, this is the first node that

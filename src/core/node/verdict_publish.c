@@ -7,7 +7,6 @@
 #include "core/base/sized.h"
 
 #include <math.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 

@@ -2,7 +2,6 @@
 #include <p2popt/internal/verdict_record.h>
 
 #include <math.h>
-#include <stdbool.h>
 
 /* ---- names */
 

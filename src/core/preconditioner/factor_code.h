@@ -18,7 +18,6 @@
 #ifndef P2PI_FACTOR_CODE_H
 #define P2PI_FACTOR_CODE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -14,7 +14,6 @@
 #define P2PI_BUDGET_SUMS_H
 
 #include <p2popt/coupled.h>
-#include <stdbool.h>
 
 /** One budget at some nodes. */
 typedef struct {

@@ -4,8 +4,6 @@
 
 #include <p2popt/problem.h>
 
-#include <stdbool.h>
-
 /** Returns true if the regulariser and the set treat each entry separately. A callback `prox` may join entries. */
 bool p2pi_entry_prox_is_separable(const p2p_problem *problem);
 /** As p2p_problem_prox for doubles, with steps[k] for entry k. The steps are equal unless the prox is separable. */

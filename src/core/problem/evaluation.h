@@ -6,7 +6,6 @@
 
 #include <p2popt/problem.h>
 #include <p2popt/unstable/spec_traits.h>
-#include <stdbool.h>
 
 p2p_status p2pi_problem_unchecked_grad(p2p_problem *self, p2p_view x, const size_t *idx, size_t count, p2p_vec g);
 /** Errors of p2p_problem_grad if the gradient at x is not finite. They name the layer and the index. */

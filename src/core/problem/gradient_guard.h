@@ -13,7 +13,6 @@
 #define P2PI_GRADIENT_GUARD_H
 
 #include <p2popt/vector.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /**

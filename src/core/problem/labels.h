@@ -3,7 +3,6 @@
 #define P2PI_LABELS_H
 
 #include <math.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -11,6 +11,7 @@
 #include <p2popt/internal/node_details.h>
 #include <p2popt/internal/problem_details.h>
 #include <p2popt/unstable/method_details.h>
+#include <stdckdint.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -57,8 +58,7 @@ check_table(const p2p_problem_definition *table)
         const bool is_described =
             layer->name != NULL && layer->rows != 0 && layer->cols != 0 && layer->offset == offset;
 
-        if (!is_described || __builtin_mul_overflow(layer->rows, layer->cols, &entries) ||
-            __builtin_add_overflow(offset, entries, &offset))
+        if (!is_described || ckd_mul(&entries, layer->rows, layer->cols) || ckd_add(&offset, offset, entries))
             return p2p_fail(P2P_EINVAL, "problem vtable: layer %zu: expected a name, rows and cols, and offset %zu",
                             i, offset);
     }

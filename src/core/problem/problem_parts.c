@@ -1,6 +1,7 @@
 /* The layers and the feasible set of a problem. */
 #include "core/problem/problems.h"
 
+#include <stdckdint.h>
 #include <string.h>
 
 /* Make space for one more layer. The arena cannot free the old array, but doubling keeps that waste small. */
@@ -27,7 +28,7 @@ p2pi_problem_layer(p2p_problem *self, const char *name, size_t rows, size_t cols
     size_t entries;
 
     P2P_TRY(reserve_layer(self));
-    if (__builtin_mul_overflow(rows, cols, &entries) || __builtin_add_overflow(self->dim, entries, &self->dim))
+    if (ckd_mul(&entries, rows, cols) || ckd_add(&self->dim, self->dim, entries))
         return p2p_fail(P2P_EINVAL, "layer %s: %zu x %zu entries do not fit into memory", name, rows, cols);
     self->layers[self->layer_count++] =
         (p2p_layer){ .name = name, .rows = rows, .cols = cols, .offset = self->dim - entries, .flags = flags };

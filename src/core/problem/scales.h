@@ -20,7 +20,6 @@
 #define P2PI_SCALES_H
 
 #include <p2popt/problem.h>
-#include <stdbool.h>
 
 typedef struct {
     size_t feature;

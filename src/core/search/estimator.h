@@ -13,8 +13,6 @@
 
 #include <p2popt/problem.h>
 
-#include <stdbool.h>
-
 typedef struct p2pi_estimator p2pi_estimator;
 
 /** The problem is borrowed, and only its set and its flags are used. x_0 is copied. P2P_ENOMEM. */

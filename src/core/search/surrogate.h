@@ -19,7 +19,6 @@
 #define P2PI_SURROGATE_H
 
 #include <p2popt/problem.h>
-#include <stdbool.h>
 
 typedef struct p2pi_surrogate p2pi_surrogate;
 

@@ -8,8 +8,6 @@
 
 #include "core/swarm/layout.h"
 
-#include <stdbool.h>
-
 /* The types of settings.def. */
 typedef p2p_spec P2PI_SETTING_SPEC;
 typedef p2p_text P2PI_SETTING_TEXT;

@@ -6,8 +6,6 @@
 #include <p2popt/swarm.h>
 #include <p2popt/topology.h>
 
-#include <stdbool.h>
-
 #define P2PI_CUT_OFF UINT32_MAX
 
 typedef struct {

@@ -5,7 +5,6 @@
 #include "core/swarm/configuration.h"
 
 #include <p2popt/problem.h>
-#include <stdbool.h>
 
 /** Returns the default aggregator when max-byzantine is not 0. */
 p2p_text p2pi_tolerant_aggregator(const p2pi_configuration *values);

@@ -6,7 +6,6 @@
 
 #include <ctype.h>
 #include <p2popt/internal/swarm_details.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -8,8 +8,6 @@
 #include <p2popt/node.h>
 #include <p2popt/swarm.h>
 
-#include <stdbool.h>
-
 /** Bytes of the longest line, with its NUL. */
 enum { P2PI_PEER_RECORD_TEXT = sizeof(p2p_peer) };
 

@@ -8,8 +8,6 @@
 
 #include "core/swarm/configuration.h"
 
-#include <stdbool.h>
-
 enum {
     /* These bits describe the graph. */
     P2PI_ON_COMPLETE = 1 << 0,

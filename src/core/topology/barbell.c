@@ -1,8 +1,6 @@
 /* Two complete graphs joined by a path: the slowest mixing graph of its size, and so a hard case. */
 #include "core/topology/generator.h"
 
-#include <stdbool.h>
-
 typedef struct {
     int64_t clique, bridge;
 } barbell_param;

@@ -9,7 +9,6 @@
 
 #include "core/base/fail.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 
 /* Node 0 must reach all nodes along the edges, or against them. */

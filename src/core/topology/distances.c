@@ -7,7 +7,6 @@
 
 #include "core/base/fail.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 
 static const uint32_t UNSEEN = UINT32_MAX;

@@ -6,8 +6,6 @@
 
 #include <p2popt/random.h>
 
-#include <stdbool.h>
-
 /** Words of a stream, fetched in batches. */
 typedef struct {
     p2p_random *stream;

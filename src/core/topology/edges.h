@@ -3,7 +3,6 @@
 #define P2PI_EDGES_H
 
 #include <p2popt/topology.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -11,8 +11,6 @@
 #include <p2popt/option.h>
 #include <p2popt/unstable/spec_traits.h>
 
-#include <stdbool.h>
-
 enum {
     P2PI_TRANSITIVE = 1, /* every node sees the same graph: one search finds the diameter */
     P2PI_RANDOM = 2,     /* draws: repeated with the next round of the stream until it is connected */

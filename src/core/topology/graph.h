@@ -9,8 +9,6 @@
 
 #include <p2popt/topology.h>
 
-#include <stdbool.h>
-
 struct p2pi_schedule;
 
 struct p2p_topology {

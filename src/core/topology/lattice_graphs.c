@@ -2,7 +2,6 @@
 #include "core/topology/generator.h"
 
 #include <inttypes.h>
-#include <stdbool.h>
 
 typedef struct {
     int64_t rows, cols;

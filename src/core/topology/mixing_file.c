@@ -3,7 +3,6 @@
 #include "core/topology/graph.h"
 #include "core/topology/site_names.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 /* First edge of a that b lacks; false if there is none. */

@@ -9,7 +9,6 @@
 
 #include "core/base/fail.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 
 typedef struct {

@@ -8,7 +8,6 @@
 #include "core/base/token.h"
 #include "core/base/word_index.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -15,7 +15,6 @@
 #include "core/base/numeric/sum.h"
 
 #include <math.h>
-#include <stdbool.h>
 #include <stdlib.h>
 
 enum { DENSE = 2000 };

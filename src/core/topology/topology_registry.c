@@ -10,7 +10,6 @@
 #include "core/base/text.h"
 
 #include <p2popt/internal/topology_details.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 

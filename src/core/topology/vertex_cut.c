@@ -12,7 +12,6 @@
 #include "core/base/fail.h"
 
 #include <p2popt/internal/topology_details.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -3,7 +3,6 @@
 #define P2PI_ENDPOINT_H
 
 #include <p2popt/internal/swarm_details.h>
-#include <stdbool.h>
 
 /** The valid forms, for error messages. */
 #define P2PI_ENDPOINT_FORM "tcp://HOST:PORT or ipc://PATH"

@@ -5,7 +5,6 @@
 #define P2PI_HOST_NAME_H
 
 #include <p2popt/status.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 enum { P2PI_HOST_ADDRESSES_MAX = 16, P2PI_RESOLVED_SIZE = 352 };

@@ -3,7 +3,6 @@
 #define P2PI_PAIR_SECRET_H
 
 #include <p2popt/node.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -20,8 +20,6 @@
 
 #include "core/wire/header.h"
 
-#include <stdbool.h>
-
 enum { P2PI_SHORT_HEADER_USUAL = 6, P2PI_SHORT_HEADER_MAX = 41 };
 enum { P2PI_SHORT_PAYLOAD_MAX = 4096 }; /* a longer message gains little, and is sent without a copy */
 

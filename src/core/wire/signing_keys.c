@@ -5,7 +5,6 @@
 
 #include <p2popt/internal/swarm_details.h>
 #include <sodium.h>
-#include <stdbool.h>
 #include <zmq.h>
 
 p2p_status

@@ -7,7 +7,6 @@
 
 #include <p2popt/internal/choice.h>
 #include <p2popt/internal/topology_details.h>
-#include <stdbool.h>
 
 enum {
     /* Requirements. A candidate must accept every one that is set. */

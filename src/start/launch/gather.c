@@ -19,7 +19,7 @@ typedef struct {
     uint8_t mac[crypto_auth_BYTES]; /* zeros without a secret */
 } rank_record;
 
-_Static_assert(P2PI_NOTE_SIZE <= UINT16_MAX, "the length of a note has two bytes");
+static_assert(P2PI_NOTE_SIZE <= UINT16_MAX, "the length of a note has two bytes");
 
 static void
 write_place(rank_record *r, size_t rank, size_t nodes)

@@ -9,7 +9,6 @@
 #include <p2popt/internal/units.h>
 
 #include <netdb.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

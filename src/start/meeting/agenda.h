@@ -6,8 +6,6 @@
 #include "start/meeting/guest_list.h"
 #include "start/meeting/journal.h"
 
-#include <stdbool.h>
-
 /** Set the first four members and those of the proposal, and zero the others. */
 typedef struct {
     const p2p_invitation_config *meeting;

@@ -8,8 +8,6 @@
 #include "start/meeting/journal.h"
 #include "start/meeting/visit.h"
 
-#include <stdbool.h>
-
 /** Zero it, and set the first member. */
 typedef struct {
     p2p_invitation_config meeting;

@@ -10,7 +10,6 @@
 #define P2PI_JOURNAL_H
 
 #include <p2popt/status.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,8 +7,6 @@
 
 #include <p2popt/internal/swarm_details.h>
 
-#include <stdbool.h>
-
 enum { LONG_WAIT = 120 /* seconds */ };
 
 void

@@ -4,8 +4,6 @@
 
 #include <p2popt/unstable/invitation.h>
 
-#include <stdbool.h>
-
 void p2pi_meeting_log(const p2p_invitation_config *meeting, p2p_log_level level, const char *format, ...)
     P2P_PRINTF(3, 4);
 /** Log the members and the swarm code. */

@@ -4,8 +4,6 @@
 
 #include <p2popt/unstable/invitation.h>
 
-#include <stdbool.h>
-
 /** Copy and validate the application's meeting parameters. P2P_EINVAL, P2P_ENOTSUP, P2P_EIO. */
 p2p_status p2pi_meeting_read(p2p_invitation_config *out, const p2p_invitation_config *given);
 /** Close listen_fd, if it is open. */

@@ -17,8 +17,6 @@
 #include <p2popt/internal/swarm_details.h>
 #include <p2popt/unstable/invitation.h>
 
-#include <stdbool.h>
-
 typedef enum {
     P2PI_STEP_SETTINGS = 's', /* the operator agrees to the settings */
     P2PI_STEP_EDGES = 'e',    /* the site tests its edges */

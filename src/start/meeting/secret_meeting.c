@@ -10,7 +10,6 @@
 #include "start/meeting/visit.h"
 
 #include <sodium.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -10,7 +10,6 @@
 #define P2PI_TICKET_H
 
 #include <p2popt/status.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { P2PI_SECRET_BYTES = 16, P2PI_TICKET_TEXT = 512 };

@@ -6,8 +6,6 @@
 
 #include <p2popt/unstable/invitation.h>
 
-#include <stdbool.h>
-
 /** The events of a visit. */
 typedef struct {
     bool has_knocked, was_heard, has_peer_records;

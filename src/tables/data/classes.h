@@ -3,7 +3,6 @@
 #define P2PI_CLASSES_H
 
 #include <p2popt/status.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 enum { P2PI_CLASSES_MAX = 1000 };

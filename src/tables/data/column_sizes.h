@@ -11,8 +11,6 @@
 #include "core/base/arena.h"
 #include "tables/data/records.h"
 
-#include <stdbool.h>
-
 /** A set with more features has no sizes. Their bytes must fit into one message. */
 enum { P2PI_SIZES_MAX = 1 << 20 };
 /** The exponent of a feature that is 0 in all rows. It is below all others. */

@@ -9,6 +9,7 @@
 
 #include <math.h>
 #include <p2popt/internal/data_details.h>
+#include <stdckdint.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -19,7 +20,7 @@ p2pi_data_make(p2p_data **out, p2pi_data_arrays *storage, size_t rows, size_t co
 
     *out = NULL;
     memset(storage, 0, sizeof *storage);
-    if (dense && __builtin_mul_overflow(rows, cols, &entries))
+    if (dense && ckd_mul(&entries, rows, cols))
         return p2pi_fail_memory("data", SIZE_MAX);
     if ((self = calloc(1, sizeof *self)) == NULL)
         return p2pi_fail_memory("data", sizeof *self);

@@ -12,8 +12,6 @@
 
 #include <p2popt/data.h>
 
-#include <stdbool.h>
-
 /** The column that assigns rows to sites with shard=column. */
 typedef struct {
     const char *column; /* as named in the shard spec */

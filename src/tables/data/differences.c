@@ -4,7 +4,6 @@
 #include "core/base/fail.h"
 #include "core/base/text.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 enum { LISTED = 6 }; /* levels in a warning */

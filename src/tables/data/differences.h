@@ -7,8 +7,6 @@
 
 #include <p2popt/schema.h>
 
-#include <stdbool.h>
-
 typedef enum {
     P2PI_DIFFERS_EMPTY,    /* the site has few or no values */
     P2PI_DIFFERS_CASE,     /* two levels differ only in case or in separators */

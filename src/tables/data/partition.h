@@ -6,8 +6,6 @@
 
 #include <p2popt/unstable/spec_traits.h>
 
-#include <stdbool.h>
-
 /**
  * Node i holds rows order[cut[i]] .. order[cut[i + 1] - 1], in this order; those behind cut[nodes] are held out for
  * validation.

@@ -4,7 +4,7 @@
 #include <p2popt/internal/reading.h>
 #include <stddef.h>
 
-static _Thread_local struct {
+static thread_local struct {
     p2p_reading_fn *observer;
     void *user;
     p2p_interrupted_fn *is_interrupted;

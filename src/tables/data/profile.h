@@ -10,7 +10,6 @@
 #include "tables/data/column_sizes.h"
 
 #include <p2popt/schema.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /** A level or a code with fewer rows can identify a person. DataSHIELD and vantage6 have the same limit. */

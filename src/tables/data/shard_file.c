@@ -10,7 +10,6 @@
 
 #include <errno.h>
 #include <p2popt/internal/data_details.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>

@@ -8,8 +8,6 @@
 #include "tables/data/differences.h"
 #include "tables/data/profile.h"
 
-#include <stdbool.h>
-
 /**
  * Add at most one suspicious difference for each column, and then the contradictions (contradictions.h).
  *

@@ -8,7 +8,6 @@
 #include <math.h>
 #include <p2popt/internal/data_details.h>
 #include <p2popt/internal/model_details.h>
-#include <stdbool.h>
 #include <stdlib.h>
 
 typedef struct {

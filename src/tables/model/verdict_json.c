@@ -3,8 +3,6 @@
 
 #include "core/base/json/json_values.h"
 
-#include <stdbool.h>
-
 static json_t *
 index_json(size_t index)
 {

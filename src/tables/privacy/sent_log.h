@@ -6,7 +6,6 @@
 #define P2PI_SENT_LOG_H
 
 #include <p2popt/swarm.h>
-#include <stdbool.h>
 
 typedef struct p2pi_sent_log p2pi_sent_log;
 

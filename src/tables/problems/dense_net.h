@@ -4,8 +4,6 @@
 
 #include "tables/data/rows.h"
 
-#include <stdbool.h>
-
 /**
  * Layer l = 0 .. count - 1 maps widths[l] numbers to widths[l + 1]: z = W a + b, then the activation, but behind the
  * last. A vector of parameters is W (widths[l + 1] x widths[l], row-major) and b of each layer in turn.

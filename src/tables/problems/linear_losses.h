@@ -7,8 +7,6 @@
 
 #include "core/problem/labels.h"
 
-#include <stdbool.h>
-
 typedef struct {
     p2pi_loss_pass *value, *slope, *curve;
     double (*curvature)(double width); /* c: phi'' lies in [0, c]. NULL: it has no bound */

@@ -13,7 +13,7 @@
 
 #include <inttypes.h>
 #include <math.h>
-#include <stdbool.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -203,7 +203,7 @@ draw_payoffs(p2p_problem *self)
     double *values;
 
     s->rows = s->param.rows != P2P_AUTO_INT ? (size_t)s->param.rows : DRAWN_MOVES;
-    if (__builtin_mul_overflow(s->rows, cols, &entries))
+    if (ckd_mul(&entries, s->rows, cols))
         return p2p_fail(P2P_EINVAL, "a matrix of %zu x %zu entries does not fit into memory", s->rows, cols);
     P2P_TRY(p2pi_problem_draw(self, 2, entries, 1, -1, &values));
     s->own = (p2pi_rows){ .rows = s->rows, .cols = cols, .values = values };

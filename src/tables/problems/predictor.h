@@ -4,8 +4,6 @@
 
 #include <p2popt/model.h>
 
-#include <stdbool.h>
-
 /** What a regression predicts: its score, its exponential as a count, or its logistic function. */
 typedef enum { P2PI_RESPONSE_SCORE, P2PI_RESPONSE_COUNT, P2PI_RESPONSE_PROBABILITY } p2pi_response;
 

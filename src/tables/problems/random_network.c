@@ -6,6 +6,7 @@
 
 #include <math.h>
 #include <p2popt/random.h>
+#include <stdckdint.h>
 
 p2p_status
 p2pi_random_network_open(p2pi_random_network *out, size_t features, size_t hidden, int kappa, uint64_t seed,
@@ -14,7 +15,7 @@ p2pi_random_network_open(p2pi_random_network *out, size_t features, size_t hidde
     p2p_random r = p2p_random_open(seed, 0, 0, P2P_STREAM_INIT);
     size_t count;
 
-    if (__builtin_mul_overflow(features, hidden, &count))
+    if (ckd_mul(&count, features, hidden))
         count = SIZE_MAX;
     *out = (p2pi_random_network){
         .features = features, .hidden = hidden, .kappa = kappa, .keys = p2pi_arena_array(arena, count, 1)

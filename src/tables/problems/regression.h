@@ -10,8 +10,6 @@
 #include <p2popt/option.h>
 #include <p2popt/problem.h>
 
-#include <stdbool.h>
-
 typedef enum { P2PI_NO_REGRESSION, P2PI_LINEAR, P2PI_LOGISTIC, P2PI_POISSON, P2PI_SOFTMAX } p2pi_regression_family;
 
 typedef struct p2pi_regression {

@@ -11,7 +11,6 @@
 #include "core/base/numeric/lanczos.h"
 
 #include <math.h>
-#include <stdbool.h>
 #include <string.h>
 
 typedef struct {

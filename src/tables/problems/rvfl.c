@@ -16,7 +16,6 @@
 #include "core/base/numeric/sum.h"
 
 #include <math.h>
-#include <stdbool.h>
 #include <string.h>
 
 /* The least variance that the penalty uses for a hidden entry. */

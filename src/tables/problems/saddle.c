@@ -15,7 +15,7 @@
 #include <inttypes.h>
 #include <math.h>
 #include <p2popt/random.h>
-#include <stdbool.h>
+#include <stdckdint.h>
 #include <string.h>
 
 typedef struct {
@@ -165,7 +165,7 @@ make_layers(p2p_problem *self, size_t m, size_t k, const char *u, const char *v)
     s->m = m;
     s->k = k;
     self->flags |= P2P_PROBLEM_VI;
-    if (__builtin_mul_overflow(m, k, &entries))
+    if (ckd_mul(&entries, m, k))
         return p2p_fail(P2P_EINVAL, "a matrix of %zu x %zu entries does not fit into memory", m, k);
     P2P_TRY(p2pi_problem_layer(self, u, m, 1, 0));
     P2P_TRY(p2pi_problem_layer(self, v, k, 1, P2P_LAYER_MAXIMISE));

@@ -16,6 +16,7 @@
 #include <p2popt/random.h>
 
 #include <math.h>
+#include <stdckdint.h>
 
 typedef struct {
     int64_t p, samples;
@@ -167,7 +168,7 @@ gan_open(p2p_problem *self)
     self->samples = (size_t)s->param.samples;
     self->flags |= P2P_PROBLEM_VI;
     self->is_shared_vi = true;
-    if (__builtin_mul_overflow(self->samples, s->p, &entries))
+    if (ckd_mul(&entries, self->samples, s->p))
         return p2p_fail(P2P_EINVAL, "%zu samples of %zu entries do not fit into memory", self->samples, s->p);
     P2P_TRY(p2pi_problem_layer(self, "theta", s->p, 1, 0));
     P2P_TRY(p2pi_problem_layer(self, "psi", s->p, 1, P2P_LAYER_MAXIMISE));

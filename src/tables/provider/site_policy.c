@@ -62,7 +62,7 @@ p2pi_site_policy_table(p2pi_tables *self, const p2p_node_config *config, p2p_sta
     return P2P_OK;
 }
 
-_Static_assert(P2PI_REQUESTER == P2PI_NOBODY, "the outbox and the sent log name the sender of a request");
+static_assert(P2PI_REQUESTER == P2PI_NOBODY, "the outbox and the sent log name the sender of a request");
 
 static p2p_status
 open_sent_log(p2pi_tables *self, const p2p_node_config *config, const p2pi_site *site)

@@ -7,7 +7,6 @@
 
 #include <p2popt/internal/objective.h>
 #include <p2popt/internal/verdict_record.h>
-#include <stdbool.h>
 
 struct p2p_objective {
     size_t nodes;

@@ -6,7 +6,6 @@
 
 #include "core/base/fail.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 

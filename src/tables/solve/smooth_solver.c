@@ -14,7 +14,6 @@
 #include <float.h>
 #include <math.h>
 #include <p2popt/internal/problem_details.h>
-#include <stdbool.h>
 #include <stdlib.h>
 
 /* Maximum number of Cholesky factorisations for one step. */

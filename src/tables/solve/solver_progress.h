@@ -6,8 +6,6 @@
 
 #include <p2popt/internal/objective.h>
 
-#include <stdbool.h>
-
 typedef struct {
     p2p_solver_config config;
     uint32_t done; /* iterations, counted by the solver */

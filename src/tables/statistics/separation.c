@@ -6,7 +6,6 @@
 
 #include <math.h>
 #include <p2popt/internal/statistics.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 

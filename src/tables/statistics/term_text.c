@@ -6,7 +6,6 @@
 #include <math.h>
 #include <p2popt/internal/statistics.h>
 #include <p2popt/option.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

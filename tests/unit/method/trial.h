@@ -12,7 +12,6 @@
 
 #include <p2popt/data.h>
 #include <p2popt/internal/topology_details.h>
-#include <stdbool.h>
 
 enum { TRIAL_NODES = 64, TRIAL_DIM = 64 };
 

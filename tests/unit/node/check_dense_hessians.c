@@ -36,8 +36,8 @@ void *__real_p2pi_arena_try(p2pi_arena *self, size_t bytes);
 void *__wrap_p2pi_arena_try(p2pi_arena *self, size_t bytes);
 bool __real_p2pi_dense_spectrum(size_t n, const double *a, double *values, double *vectors, bool wants_vectors);
 bool __wrap_p2pi_dense_spectrum(size_t n, const double *a, double *values, double *vectors, bool wants_vectors);
-__typeof__(p2pi_plan_checks) __real_p2pi_plan_checks, __wrap_p2pi_plan_checks;
-__typeof__(p2pi_terms_allow_trips) __wrap_p2pi_terms_allow_trips;
+typeof(p2pi_plan_checks) __real_p2pi_plan_checks, __wrap_p2pi_plan_checks;
+typeof(p2pi_terms_allow_trips) __wrap_p2pi_terms_allow_trips;
 bool __real_p2pi_sparse_lu_factorise(p2pi_sparse_lu *self);
 bool __wrap_p2pi_sparse_lu_factorise(p2pi_sparse_lu *self);
 

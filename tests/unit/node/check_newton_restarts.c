@@ -33,7 +33,7 @@ p2pi_packet *__real_p2pi_outbox_packet(p2pi_outbox *self, const p2pi_header *hea
 p2pi_packet *__wrap_p2pi_outbox_packet(p2pi_outbox *self, const p2pi_header *header, const void *payload);
 p2pi_jacobian_probes *__real_p2pi_jacobian_probes_new(const p2p_problem *problem, const p2pi_precond *precond);
 p2pi_jacobian_probes *__wrap_p2pi_jacobian_probes_new(const p2p_problem *problem, const p2pi_precond *precond);
-__typeof__(p2pi_valley_test_new) __real_p2pi_valley_test_new, __wrap_p2pi_valley_test_new;
+typeof(p2pi_valley_test_new) __real_p2pi_valley_test_new, __wrap_p2pi_valley_test_new;
 __attribute__((visibility("default"))) void *SuiteSparse_malloc(size_t count, size_t size);
 
 static const p2pi_judge *

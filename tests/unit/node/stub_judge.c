@@ -11,10 +11,10 @@ enum { SECONDS_MAX = 1000 };
 
 struct stub_run stub;
 
-__typeof__(p2pi_judge_first_delay) __wrap_p2pi_judge_first_delay;
-__typeof__(p2pi_judge_try_hurry) __wrap_p2pi_judge_try_hurry;
-__typeof__(p2pi_judge_iterates) __wrap_p2pi_judge_iterates;
-__typeof__(p2pi_judge_gradients) __wrap_p2pi_judge_gradients;
+typeof(p2pi_judge_first_delay) __wrap_p2pi_judge_first_delay;
+typeof(p2pi_judge_try_hurry) __wrap_p2pi_judge_try_hurry;
+typeof(p2pi_judge_iterates) __wrap_p2pi_judge_iterates;
+typeof(p2pi_judge_gradients) __wrap_p2pi_judge_gradients;
 
 /* ---- the judge */
 

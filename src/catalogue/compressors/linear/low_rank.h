@@ -8,8 +8,6 @@
 #ifndef P2PI_LOW_RANK_H
 #define P2PI_LOW_RANK_H
 
-#include <stdbool.h>
-
 #include "core/compress/frames/reals_frame.h"
 
 typedef struct p2pi_low_rank p2pi_low_rank;

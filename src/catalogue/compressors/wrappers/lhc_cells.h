@@ -2,8 +2,6 @@
 #ifndef P2PI_LHC_CELLS_H
 #define P2PI_LHC_CELLS_H
 
-#include <stdbool.h>
-
 #include "catalogue/compressors/wrappers/peeling.h"
 #include "core/compress/compressor_table.h"
 

@@ -11,8 +11,6 @@
 #ifndef P2PI_INNER_VI_H
 #define P2PI_INNER_VI_H
 
-#include <stdbool.h>
-
 #include "core/method/automatic.h"
 
 /** The instance of the method begins with this struct. */

@@ -5,8 +5,6 @@
 #ifndef P2PI_HESSIANS_H
 #define P2PI_HESSIANS_H
 
-#include <stdbool.h>
-
 #include "core/method/parallel/compose.h"
 
 /** The update rule for H_i, stored as the variant of the method's p2pi_row. See newton.c for the equations. */

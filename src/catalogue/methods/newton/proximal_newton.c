@@ -18,7 +18,6 @@
 #include "core/problem/entry_prox.h"
 
 #include <float.h>
-#include <stdbool.h>
 #include <string.h>
 
 /* The first damping, and the least one after a poor step, relative to the scale in adapt_damping. */

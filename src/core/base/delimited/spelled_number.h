@@ -2,8 +2,6 @@
 #ifndef P2PI_SPELLED_NUMBER_H
 #define P2PI_SPELLED_NUMBER_H
 
-#include <stdbool.h>
-
 enum { P2PI_UNIT = 24 };
 
 typedef struct {

@@ -6,7 +6,6 @@
 #define P2PI_DOUBLE_VECTORS_H
 
 #include <p2popt/vector.h>
-#include <stdbool.h>
 
 static inline p2p_view
 view(size_t dim, const double *x)

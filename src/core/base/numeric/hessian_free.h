@@ -8,7 +8,6 @@
 #define P2PI_HESSIAN_FREE_H
 
 #include <p2popt/vector.h>
-#include <stdbool.h>
 
 enum { P2PI_HESSIAN_FREE_VECTORS = 5 };
 

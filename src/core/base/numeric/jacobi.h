@@ -5,7 +5,6 @@
 #ifndef P2PI_JACOBI_H
 #define P2PI_JACOBI_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /**

@@ -11,7 +11,7 @@
 
 #include <float.h>
 #include <math.h>
-#include <stdbool.h>
+#include <stdckdint.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -181,7 +181,7 @@ p2pi_lanczos(size_t n, p2pi_apply *apply, void *user, size_t most, double relati
     size_t check = 1, bytes;
     lanczos_matrix t = { .k = 0 };
 
-    if (__builtin_mul_overflow(sizeof *memory, 3 * n + 4 * most, &bytes) || (memory = malloc(bytes)) == NULL)
+    if (ckd_mul(&bytes, sizeof *memory, 3 * n + 4 * most) || (memory = malloc(bytes)) == NULL)
         return p2pi_fail_memory("eigenvalue", n);
     before = memory;
     v = before + n;

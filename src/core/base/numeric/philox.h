@@ -7,8 +7,6 @@
 
 #include <p2popt/random.h>
 
-#include <stdbool.h>
-
 /** words[0 .. 4 count) = blocks first, first + 1, ... of the stream; r->next is ignored. */
 typedef void p2pi_philox_fn(const p2p_random *r, uint64_t first, size_t count, uint32_t *words);
 

@@ -2,8 +2,6 @@
 #ifndef P2PI_PROCESSOR_H
 #define P2PI_PROCESSOR_H
 
-#include <stdbool.h>
-
 static inline bool
 p2pi_runs_everywhere(void)
 {

@@ -6,7 +6,6 @@
 #ifndef P2PI_SUM_H
 #define P2PI_SUM_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 static inline double

@@ -10,7 +10,6 @@
 
 #include <float.h>
 #include <math.h>
-#include <stdbool.h>
 #include <string.h>
 
 /* Independent maxima and tests run side by side in as many lanes. */

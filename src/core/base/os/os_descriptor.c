@@ -30,7 +30,7 @@
 #endif
 
 /* If another thread starts a program before this call, that program inherits the descriptor. */
-__attribute__((unused)) static int
+[[maybe_unused]] static int
 close_on_exec(int fd)
 {
     if (fd >= 0)

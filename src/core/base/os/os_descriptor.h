@@ -5,7 +5,6 @@
 #ifndef P2PI_OS_DESCRIPTOR_H
 #define P2PI_OS_DESCRIPTOR_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

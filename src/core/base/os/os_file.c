@@ -18,7 +18,7 @@
 /* ---- temporary files */
 
 /* Only its owner can read the file. */
-__attribute__((unused)) static int
+[[maybe_unused]] static int
 open_temporary(const char *name, char *path, size_t cap)
 {
     const char *folder = getenv("TMPDIR");

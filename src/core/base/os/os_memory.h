@@ -2,7 +2,6 @@
 #ifndef P2PI_OS_MEMORY_H
 #define P2PI_OS_MEMORY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /** Map pages of zeros, which cost no memory until they are written. Returns NULL if there are none. */

@@ -5,7 +5,6 @@
 #ifndef P2PI_SPARSE_LU_H
 #define P2PI_SPARSE_LU_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /** A square matrix in compressed columns. Column k has the entries start[k] to start[k + 1] - 1, in any order. */

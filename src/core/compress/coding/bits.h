@@ -7,7 +7,6 @@
 #ifndef P2PI_BITS_H
 #define P2PI_BITS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>

@@ -2,8 +2,6 @@
 #ifndef P2PI_MSB_BITS_H
 #define P2PI_MSB_BITS_H
 
-#include <stdbool.h>
-
 #include "core/compress/coding/bits.h"
 
 typedef struct {

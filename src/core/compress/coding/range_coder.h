@@ -9,7 +9,6 @@
 #ifndef P2PI_RANGE_CODER_H
 #define P2PI_RANGE_CODER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,7 +7,6 @@
 #ifndef P2PI_TRITS_H
 #define P2PI_TRITS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -11,7 +11,6 @@
 #include "core/compress/kernels/bit_counts.h"
 
 #include <p2popt/status.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

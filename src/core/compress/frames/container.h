@@ -8,8 +8,6 @@
 #ifndef P2PI_CONTAINER_H
 #define P2PI_CONTAINER_H
 
-#include <stdbool.h>
-
 #include "core/compress/operand.h"
 
 /** The beginning of the work of a scheme whose messages these are. */

@@ -12,7 +12,7 @@
 
 enum { LANES = 16, GROUP = 8 * LANES, PLANES = 7 };
 
-_Static_assert(P2PI_CHUNK <= 8 * GROUP, "the eights of a chunk are one group");
+static_assert(P2PI_CHUNK <= 8 * GROUP, "the eights of a chunk are one group");
 
 /* A full adder for each bit position: stores the low bit of *a + b + c in *a, and returns the carry. */
 static inline uint32_t

@@ -8,8 +8,6 @@
 
 #include "core/compress/kernels/reals.h"
 
-#include <stdbool.h>
-
 bool p2pi_halves_store(p2pi_real format, p2p_view x, uint8_t *bytes);
 bool p2pi_halves_load(p2pi_real format, const uint8_t *bytes, p2p_vec y);
 

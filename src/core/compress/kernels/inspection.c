@@ -7,7 +7,6 @@
 #include "core/compress/kernels/compress_kernels.h"
 
 #include <math.h>
-#include <stdbool.h>
 #include <string.h>
 
 #define REAL float

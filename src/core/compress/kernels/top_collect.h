@@ -7,7 +7,6 @@
 #define P2PI_TOP_COLLECT_H
 
 #include <p2popt/vector.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>

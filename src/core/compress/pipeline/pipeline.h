@@ -2,8 +2,6 @@
 #ifndef P2PI_PIPELINE_H
 #define P2PI_PIPELINE_H
 
-#include <stdbool.h>
-
 #include "core/compress/pipeline/pipeline_parts.h"
 
 extern const p2pi_scheme p2pi_pipeline;

@@ -11,8 +11,6 @@
 #ifndef P2PI_PIPELINE_PARTS_H
 #define P2PI_PIPELINE_PARTS_H
 
-#include <stdbool.h>
-
 #include "core/compress/coding/index_section.h"
 #include "core/compress/coding/value_section.h"
 #include "core/compress/kernels/inspection.h"

@@ -5,7 +5,6 @@
 #include <p2popt/internal/verdict_record.h>
 
 #include <math.h>
-#include <stdbool.h>
 
 /*
  * The next gradient to compute. p2pi_check_sums_begin sets POINT, and p2pi_check_sums_take advances down the list,

@@ -10,7 +10,6 @@
 #define P2PI_CHECK_SCHEDULE_H
 
 #include <p2popt/vector.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { P2PI_SKETCH_SUMS = 16 };

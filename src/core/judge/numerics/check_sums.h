@@ -17,8 +17,6 @@
 #include "core/problem/bound.h"
 #include "core/problem/residual.h"
 
-#include <stdbool.h>
-
 /** The owner provides the memory. The vectors have the shape of the iterate. */
 typedef struct {
     p2p_problem *problem;

@@ -19,7 +19,6 @@
 #include "core/base/arena.h"
 
 #include <p2popt/vector.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 typedef struct p2pi_drift p2pi_drift;

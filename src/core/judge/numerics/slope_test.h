@@ -25,7 +25,6 @@
 #include "core/judge/numerics/check_scores.h"
 
 #include <p2popt/vector.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { P2PI_SLOPE_DRAWS = 16 }; /* gradients per site, as many as in four typical rounds */

@@ -18,7 +18,6 @@
 
 #include "core/problem/problems.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /** The steps of a fan and of a section, and the points of the *cloud* near x that shows the noise of f. */

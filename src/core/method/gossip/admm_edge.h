@@ -8,8 +8,6 @@
 #ifndef P2PI_ADMM_EDGE_H
 #define P2PI_ADMM_EDGE_H
 
-#include <stdbool.h>
-
 #include "core/method/gossip/couplings.h"
 
 #include <p2popt/coupled.h>

@@ -252,7 +252,7 @@ p2pi_admm_find_budget_weights(p2p_problem *problem, p2pi_admm_weight *out, doubl
     peak_finder *finders = (peak_finder *)(work + 4 * s.f->dim);
     double least = 1;
 
-    _Static_assert(sizeof *finders <= (P2PI_ADMM_SEARCH_WORK - 4) * sizeof *work, "a finder fits in the work");
+    static_assert(sizeof *finders <= (P2PI_ADMM_SEARCH_WORK - 4) * sizeof *work, "a finder fits in the work");
     aim_at_shares(&s);
     sweep(&s, finders, budgets);
     for (size_t k = 0; k < budgets; k++) {

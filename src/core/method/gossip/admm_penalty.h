@@ -8,7 +8,6 @@
 #define P2PI_ADMM_PENALTY_H
 
 #include <p2popt/coupled.h>
-#include <stdbool.h>
 
 /** An offset plus and minus log10(w), so that a max-reduction yields both extremes. Zeros mean no result. */
 typedef struct {

@@ -12,8 +12,6 @@
 
 #include "core/method/gossip/admm_penalty.h"
 
-#include <stdbool.h>
-
 /** Doubles only, because they are part of the state and of the offers. All are 0 without a claim. */
 typedef struct {
     double length; /* p2pi_admm_find_length, in the units */

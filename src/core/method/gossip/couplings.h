@@ -8,7 +8,6 @@
 #ifndef P2PI_COUPLINGS_H
 #define P2PI_COUPLINGS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 typedef struct {

@@ -22,7 +22,6 @@
 #include "core/base/rotation_flags.h"
 
 #include <p2popt/unstable/method.h>
-#include <stdbool.h>
 
 /** The members of p2p_collective_config that the rule chooses. */
 typedef struct {

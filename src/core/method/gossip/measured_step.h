@@ -32,7 +32,6 @@
 #include "core/problem/noise.h"
 
 #include <p2popt/unstable/method.h>
-#include <stdbool.h>
 
 /** The smallest step size, chosen so that its inverse fits in a tag, which is a float. */
 #define P2PI_STEP_MIN 1e-30

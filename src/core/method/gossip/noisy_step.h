@@ -18,7 +18,6 @@
 #define P2PI_NOISY_STEP_H
 
 #include <p2popt/unstable/method_details.h>
-#include <stdbool.h>
 
 /** Tags must be non-negative, so b is split into its positive and negative parts. Tag 0 belongs to the method. */
 enum { P2PI_TAG_LENGTH = 1, P2PI_TAG_OUTWARDS, P2PI_TAG_INWARDS, P2PI_NOISY_TAGS };

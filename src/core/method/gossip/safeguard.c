@@ -7,7 +7,6 @@
 #include "core/method/gossip/safeguard.h"
 
 #include <math.h>
-#include <stdbool.h>
 
 /* These constants were chosen empirically, unless noted otherwise. */
 

@@ -15,8 +15,6 @@
 #ifndef P2PI_COMPOSE_H
 #define P2PI_COMPOSE_H
 
-#include <stdbool.h>
-
 #include "core/method/automatic.h"
 #include "core/method/parallel/optimiser.h"
 #include "core/method/parallel/paced_steps.h"

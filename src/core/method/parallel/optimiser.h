@@ -23,8 +23,6 @@
 #ifndef P2PI_OPTIMISER_H
 #define P2PI_OPTIMISER_H
 
-#include <stdbool.h>
-
 #include "core/method/automatic.h"
 
 typedef struct {

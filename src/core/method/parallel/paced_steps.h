@@ -19,8 +19,6 @@
 
 #include <p2popt/unstable/method.h>
 
-#include <stdbool.h>
-
 typedef struct {
     bool on;           /* round-duration is set */
     double limit;      /* a node shortens its steps, so that its work is at most this */

@@ -11,8 +11,6 @@
 
 #include <p2popt/unstable/method.h>
 
-#include <stdbool.h>
-
 /** All members are state of the method. A zeroed guard that was not started changes nothing. */
 typedef struct {
     p2p_vec previous; /* gradient step */

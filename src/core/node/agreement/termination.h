@@ -18,7 +18,6 @@
 #ifndef P2PI_TERMINATION_H
 #define P2PI_TERMINATION_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { P2PI_SILENCE_MAX = 1000 };

@@ -17,8 +17,6 @@
 #include "core/engine/engine.h"
 #include "core/node/common/node_state.h"
 
-#include <stdbool.h>
-
 typedef struct p2pi_outbox p2pi_outbox;
 
 p2pi_outbox *p2pi_outbox_new(const p2pi_node_state *node);

@@ -10,8 +10,6 @@
 
 #include "core/node/common/outbox.h"
 
-#include <stdbool.h>
-
 enum { P2PI_NOTICE_SECONDS = 10 };
 
 typedef struct p2pi_notice_queue p2pi_notice_queue;

@@ -25,8 +25,6 @@
 #include "core/node/membership/absences.h"
 #include "core/node/membership/broken_edges.h"
 
-#include <stdbool.h>
-
 typedef struct p2pi_notices p2pi_notices;
 
 /** `absences` and `broken` are borrowed. They may be NULL if the node will only withdraw. */

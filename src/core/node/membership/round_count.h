@@ -12,8 +12,6 @@
 
 #include "core/node/membership/absences.h"
 
-#include <stdbool.h>
-
 /** Zero-initialise this struct. The arrays are allocated from the node's arena on first use. */
 typedef struct {
     uint32_t counted;   /* rounds that this process has counted */

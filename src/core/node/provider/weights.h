@@ -9,8 +9,6 @@
 #include "core/node/common/node_state.h"
 #include "core/node/membership/absences.h"
 
-#include <stdbool.h>
-
 /** The site weights of a run with `max-byzantine`. */
 typedef struct {
     double *of;    /* indexed by rank; NULL if `max-byzantine` is 0 */

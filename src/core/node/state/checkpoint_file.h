@@ -18,7 +18,6 @@
 #include "core/base/span.h"
 
 #include <p2popt/status.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,8 +7,6 @@
 
 #include <p2popt/unstable/method.h>
 
-#include <stdbool.h>
-
 /** Initialise to zero. */
 typedef struct {
     bool running;

@@ -15,7 +15,6 @@
 #ifndef P2PI_JACOBIAN_SUMS_H
 #define P2PI_JACOBIAN_SUMS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -8,7 +8,6 @@
 #define P2PI_LBFGS_PAIRS_H
 
 #include <p2popt/vector.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { P2PI_PAIRS_MAX = 100 };

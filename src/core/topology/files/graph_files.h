@@ -4,8 +4,6 @@
 
 #include "core/topology/edges.h"
 
-#include <stdbool.h>
-
 /**
  * Parse a text of at most 1 GiB. The ending of the path selects among formats without a signature.
  *

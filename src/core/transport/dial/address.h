@@ -2,7 +2,6 @@
 #ifndef P2PI_ADDRESS_H
 #define P2PI_ADDRESS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

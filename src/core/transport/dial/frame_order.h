@@ -7,7 +7,6 @@
 #ifndef P2PI_FRAME_ORDER_H
 #define P2PI_FRAME_ORDER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -8,8 +8,6 @@
 
 #include "core/transport/zmq/fork_guard.h"
 
-#include <stdbool.h>
-
 enum { P2PI_SPARE_FILES = 8 }; /* a connection is forwarded only while this many descriptors are free */
 
 /** Zero it at first. The path of a local socket has at most 104 bytes. */

@@ -10,8 +10,6 @@
 #include "core/transport/sim/sim_processor.h"
 #include "core/transport/transport.h"
 
-#include <stdbool.h>
-
 typedef struct p2pi_sim p2pi_sim;
 
 /**

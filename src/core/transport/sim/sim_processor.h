@@ -5,8 +5,6 @@
 #ifndef P2PI_SIM_PROCESSOR_H
 #define P2PI_SIM_PROCESSOR_H
 
-#include <stdbool.h>
-
 /** It starts zeroed. NULL is a processor whose work takes no time. */
 typedef struct {
     double factor;  /* virtual seconds for each second of CPU time; 0: CPU time is free */

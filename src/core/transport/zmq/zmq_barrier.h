@@ -5,8 +5,6 @@
 #ifndef P2PI_ZMQ_BARRIER_H
 #define P2PI_ZMQ_BARRIER_H
 
-#include <stdbool.h>
-
 enum { P2PI_IO_THREADS_MAX = 64 }; /* ZMQ_AFFINITY has one bit for each */
 
 typedef struct {

@@ -18,7 +18,7 @@ typedef struct p2pi_zmq_buffer {
     atomic_int owners; /* the list, and a frame */
     size_t size;
     uint64_t used; /* number of its last demand */
-    _Alignas(P2PI_MEMORY_ALIGN) uint8_t bytes[];
+    alignas(P2PI_MEMORY_ALIGN) uint8_t bytes[];
 } buffer;
 
 /* Drop one reference to the buffer `hint`. The signature is that of ZeroMQ's deallocation callback. */

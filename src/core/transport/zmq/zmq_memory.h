@@ -5,7 +5,6 @@
 #ifndef P2PI_ZMQ_MEMORY_H
 #define P2PI_ZMQ_MEMORY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <zmq.h>
 

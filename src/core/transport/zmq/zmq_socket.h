@@ -7,7 +7,6 @@
 #define P2PI_ZMQ_SOCKET_H
 
 #include <p2popt/node.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <zmq.h>
 

@@ -8,8 +8,6 @@
 #include "tables/data/guesses.h"
 #include "tables/data/records.h"
 
-#include <stdbool.h>
-
 enum { P2PI_PATH_MAX = 4096 };
 enum { P2PI_GUESSED, P2PI_YES, P2PI_NO }; /* options header and index */
 

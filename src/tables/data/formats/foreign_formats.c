@@ -3,7 +3,6 @@
 
 #include "core/base/file.h"
 
-#include <stdbool.h>
 #include <string.h>
 #include <strings.h>
 #include <sys/stat.h>

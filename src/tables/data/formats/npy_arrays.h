@@ -5,8 +5,6 @@
 #include "core/base/npy.h"
 #include "tables/data/formats/data_format.h"
 
-#include <stdbool.h>
-
 typedef struct p2pi_stored_array {
     struct p2pi_stored_array *next;
     char name[256]; /* "" in a .npy file */

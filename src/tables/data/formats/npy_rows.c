@@ -8,7 +8,6 @@
 #include "tables/data/formats/npy_arrays.h"
 #include "tables/data/passes.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 typedef struct {

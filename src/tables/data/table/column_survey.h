@@ -5,8 +5,6 @@
 #include "tables/data/origin.h"
 #include "tables/data/table/table_rows.h"
 
-#include <stdbool.h>
-
 /** Distinct numbers are counted up to one more than this, and distinct words up to one more than P2PI_LEVELS_MAX. */
 enum { P2PI_SURVEY_DISTINCT = 100 };
 

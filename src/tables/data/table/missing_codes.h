@@ -5,7 +5,6 @@
 #ifndef P2PI_MISSING_CODES_H
 #define P2PI_MISSING_CODES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 enum { P2PI_EXTREMES = 5 };
