@@ -16,7 +16,8 @@
 
 static const p2pi_ticket example = { .address = "relay://vps.example:443",
                                      .key = KEY,
-                                     .secret = "0123456789abcdef",
+                                     .secret = { '0', '1', '2', '3', '4', '5', '6', '7', '8', '9', 'a', 'b', 'c', 'd',
+                                                 'e', 'f' },
                                      .expiry = 1800000000,
                                      .needs_table = 1 };
 
