@@ -434,6 +434,38 @@ START_TEST(an_uncertified_fit_keeps_the_model)
 }
 END_TEST
 
+/* Site 3 is too different to be covered. */
+START_TEST(an_excluded_site_has_the_outcome_of_the_others)
+{
+    prepare(NODES, "tolerance", "0.01");
+    world.poisoned = 3;
+    draw(3, 0.5);
+    start_all();
+    run(SOON);
+    expect_model(NOBODY);
+    const site *excluded = &world.sites[3];
+
+    ck_assert_int_eq(excluded->verdict.certificate, P2P_CERTIFICATE_EXCLUDES_SELF);
+    ck_assert_int_eq(excluded->verdict.outcome, P2P_APPROXIMATE);
+    ck_assert_mem_eq(excluded->x, world.sites[0].x, sizeof excluded->x);
+    ck_assert_ptr_nonnull(strstr(p2p_verdict_describe(&excluded->verdict).s, "may not suit this site"));
+}
+END_TEST
+
+/* Without Hessians, the certificate is a loss ratio, which counts only with an explicit tolerance. */
+START_TEST(an_excluded_site_publishes_no_model_that_the_others_reject)
+{
+    prepare(NODES, "second-order", "no");
+    world.poisoned = 3;
+    draw(3, -1);
+    start_all();
+    run(10); /* before the second attempt */
+    ck_assert_int_eq(p2p_node_record(world.cluster.node[3]).certificate, P2P_CERTIFICATE_EXCLUDES_SELF);
+    for (size_t rank = 0; rank < NODES; rank++)
+        ck_assert_uint_eq(world.sites[rank].models, 0);
+}
+END_TEST
+
 static p2p_status
 gradient(void *user, p2p_view x, const size_t *samples, size_t count, p2p_vec g)
 {
@@ -497,6 +529,8 @@ main(void)
     tcase_add_test(tc, one_member_cannot_keep_the_others_busy);
     tcase_add_test(tc, a_forged_rest_causes_no_fit);
     tcase_add_test(tc, an_uncertified_fit_keeps_the_model);
+    tcase_add_test(tc, an_excluded_site_has_the_outcome_of_the_others);
+    tcase_add_test(tc, an_excluded_site_publishes_no_model_that_the_others_reject);
     tcase_add_test(tc, a_change_of_a_user_defined_objective_causes_a_fit);
     suite_add_tcase(suite, tc);
     return run_suites(1, &suite);

@@ -205,10 +205,8 @@ p2pi_service_continues(const p2pi_machine *self)
 static bool
 is_certified(const p2pi_machine *self, const p2p_verdict_record *verdict)
 {
-    if (self->end.reason != P2P_END_ROUNDS)
-        return false;
-    return verdict->certificate == P2P_CERTIFICATE_EXCLUDES_SELF ||
-           (verdict->certificate == P2P_CERTIFICATE_VALID && verdict->outcome != P2P_NOT_CONVERGED);
+    return self->end.reason == P2P_END_ROUNDS && p2p_verdict_has_statistics(verdict) &&
+           verdict->outcome != P2P_NOT_CONVERGED;
 }
 
 static uint64_t
