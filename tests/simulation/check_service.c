@@ -503,6 +503,27 @@ START_TEST(real_drift_is_accepted)
 }
 END_TEST
 
+/* The last column is the year, and a sliding window has just left the old one. Any other constant is suspect. */
+START_TEST(a_file_may_cover_only_the_latest_period)
+{
+    site_table *table = &sites.sites[1].table;
+
+    prepare_strict(3, with_seats);
+    for (size_t rank = 0; rank < 3; rank++) {
+        draw_patients(&sites.sites[rank].table, 0, 200, 3);
+        for (size_t i = 0; i < 200; i++)
+            sites.sites[rank].table.a[i][2] = i < 100 ? 2025 : 2026;
+    }
+    start_all();
+    draw_patients(table, 0, 200, 3);
+    for (const double *year = (const double[]){ 1970, 9999, 2026, 2027, 0 }; *year > 0; year++) {
+        for (size_t i = 0; i < 200; i++)
+            table->a[i][2] = *year;
+        ck_assert_int_eq(try_table(1, table), *year == 2026 || *year == 2027 ? P2P_OK : P2P_EREFUSED);
+    }
+}
+END_TEST
+
 /* After a confirmed change, the site needs the option neither for further rows nor to return to the others' unit. */
 START_TEST(a_confirmed_change_becomes_the_reference)
 {
@@ -1304,6 +1325,7 @@ main(void)
     tcase_add_loop_test(tc, a_file_may_grow_during_a_reload, 0, COUNT(appended));
     tcase_add_loop_test(tc, a_broken_export_is_refused, 0, 2 * BREAKAGES);
     tcase_add_loop_test(tc, real_drift_is_accepted, 0, 4);
+    tcase_add_test(tc, a_file_may_cover_only_the_latest_period);
     tcase_add_test(tc, a_confirmed_change_becomes_the_reference);
     tcase_add_test(tc, tested_rows_follow_a_new_pooling);
     tcase_add_loop_test(tc, a_founding_waits_for_a_corrected_table, 0, 12);

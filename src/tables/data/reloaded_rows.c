@@ -21,6 +21,7 @@ static const double CHANCE = 6;         /* the misfit of two columns in their me
 static const double GAP_MAX = 100;      /* of one column, so that a constant one has a finite gap */
 static const double FACTOR_CERTAIN = 8; /* counts as another unit if there is no regression to judge it */
 static const double CORRECTED = 0.5;    /* a correction multiplies the gap to the swarm by at most this */
+static const double PERIOD_SPAN = 0.02; /* the relative range of a column of years or of dates such as 20270131 */
 enum { ROWS_MIN = 10 };                 /* for a usable spread */
 enum { SHRINKAGE_MAX = 4 };             /* factor by which a file may become shorter */
 
@@ -164,6 +165,30 @@ is_exchanged(const file_versions *v, size_t i)
 }
 
 /*
+ * A sliding window leaves the old year behind, and would then be refused until the next one begins. Test:
+ * a_file_may_cover_only_the_latest_period.
+ */
+static bool
+is_latest_period(const p2pi_column_profile *c, const p2pi_column_profile *was)
+{
+    return c->mean == floor(c->mean) && c->mean > was->mean && c->mean <= (1 + PERIOD_SPAN) * was->low;
+}
+
+/* The comparison of sites reports a constant that is none of the earlier codes as another code book. */
+static bool
+has_become_constant(const file_versions *v, size_t i)
+{
+    const p2pi_column_profile *c = &v->now->columns[i], *was = partner(v->now, i, v->before);
+    const bool has_one_number = c->count > 0 && c->squares == 0 && was->squares > 0;
+
+    if (i == 0 && has(v, i, P2PI_DIFFERS_CONSTANT))
+        return true;
+    if (!has_one_number || is_latest_period(c, was))
+        return false;
+    return has(v, i, P2PI_DIFFERS_CONSTANT) || has(v, i, P2PI_DIFFERS_LEVELS);
+}
+
+/*
  * A batch of appended rows may well have one date, or no rain. Zeros are suspect there only in a measurement whose
  * minimum was not 0.
  */
@@ -176,9 +201,7 @@ has_lost_values(const file_versions *v, size_t i)
 
     if (has_only_zeros && was_measured && was->low != 0)
         return true;
-    if (!v->is_replaced)
-        return false;
-    return has(v, i, P2PI_DIFFERS_EMPTY) || (has(v, i, P2PI_DIFFERS_CONSTANT) && (i == 0 || c->count > 0));
+    return v->is_replaced && (has(v, i, P2PI_DIFFERS_EMPTY) || has_become_constant(v, i));
 }
 
 /* A new level joins the others. If all of them are new, the file has another code book. */
