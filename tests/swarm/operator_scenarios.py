@@ -128,15 +128,20 @@ def archive():
 
 
 def bounded_archive():
+    """Ten daily models were followed by one a minute, as if a member kept changing its data."""
     service = Service()
     service.start()
-    first = until(lambda: list(Path("m0/models").glob("*/model.json")))[0].parent
-    for number in range(2, 31):
-        shutil.copytree(first, f"m0/models/{number:06}-20270101T000000Z")
+    first = until(lambda: list(Path("m0/models").glob("*/model.json")))[0].parent.rename("first")
+    ages = [days * 86400 for days in range(10, 0, -1)] + [minutes * 60 for minutes in range(200, 0, -1)]
+    for number, age in enumerate(ages, 1):
+        shutil.copytree(first, time.strftime(f"m0/models/{number:06}-%Y%m%dT%H%M%SZ", time.gmtime(time.time() - age)))
+    backup = shutil.copytree(first, Path("m0/models/1-backup"))
     service.tables[1] = service.tables[1][:50]
     service.reload(1)
     service.stop()
-    assert [int(entry.name[:6]) for entry in sorted(Path("m0/models").iterdir())] == list(range(2, 32))
+    numbers = [int(entry.name[:6]) for entry in sorted(Path("m0/models").glob("*Z"))]
+    assert len(numbers) == 30 and numbers[-10:] == list(range(202, 212)) and {1, 10} < set(numbers), numbers
+    assert read(backup / "model.json")
 
 
 def refusal():

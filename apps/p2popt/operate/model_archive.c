@@ -5,10 +5,12 @@
 #include "common/output_file.h"
 #include "run/coefficient_table.h"
 
+#include <ctype.h>
 #include <dirent.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 /* A relative change of the objective beyond the error of a run with the automatic tolerance. */
@@ -39,27 +41,75 @@ load_model(const char *folder)
 
 /* ---- the entries. Their numbers give the order, because the clock may be set back */
 
-static unsigned long
-number_of(const char *name)
-{
-    char *end;
-    const unsigned long number = strtoul(name, &end, 10);
+typedef struct {
+    unsigned long number; /* 0: this is not the name of an entry */
+    double time;          /* in seconds */
+} entry_name;
 
-    return *end == '-' ? number : 0;
+/* Only differences of the times matter, so they are read as local times without daylight saving. */
+static entry_name
+parse_name(const char *name)
+{
+    unsigned long number = 0;
+    struct tm t = { 0 };
+    int len = 0;
+
+    if (!isdigit((unsigned char)name[0]) ||
+        sscanf(name, "%9lu-%4d%2d%2dT%2d%2d%2dZ%n", &number, &t.tm_year, &t.tm_mon, &t.tm_mday, &t.tm_hour, &t.tm_min,
+               &t.tm_sec, &len) != 7 ||
+        name[len] != '\0')
+        return (entry_name){ 0 };
+    t.tm_year -= 1900;
+    t.tm_mon -= 1;
+    return (entry_name){ number, (double)mktime(&t) };
 }
 
 static int
 is_entry(const struct dirent *entry)
 {
-    return number_of(entry->d_name) > 0;
+    return parse_name(entry->d_name).number > 0;
 }
 
 static int
 newest_first(const struct dirent **a, const struct dirent **b)
 {
-    const unsigned long first = number_of((*a)->d_name), second = number_of((*b)->d_name);
+    const unsigned long first = parse_name((*a)->d_name).number, second = parse_name((*b)->d_name).number;
 
     return (first < second) - (first > second);
+}
+
+typedef struct {
+    struct dirent **of; /* newest first */
+    size_t count;
+} entry_list;
+
+static void
+drop(entry_list *self, size_t i)
+{
+    free(self->of[i]);
+    memmove(&self->of[i], &self->of[i + 1], (--self->count - i) * sizeof *self->of);
+}
+
+/* A folder without a model takes no place. It remains if the operator has added a file to a removed entry. */
+static entry_list
+list_entries(const char *archive)
+{
+    entry_list list = { 0 };
+    const int count = scandir(archive, &list.of, is_entry, newest_first);
+
+    list.count = count > 0 ? (size_t)count : 0;
+    for (size_t i = list.count; i-- > 0;)
+        if (!output_exists(path_of(path_of(archive, list.of[i]->d_name).s, "model.json").s))
+            drop(&list, i);
+    return list;
+}
+
+static void
+free_entries(entry_list *self)
+{
+    for (size_t i = 0; i < self->count; i++)
+        free(self->of[i]);
+    free(self->of);
 }
 
 static p2p_status
@@ -98,6 +148,50 @@ remove_entry(const char *entry)
     for (size_t i = FILE_COUNT; i-- > 0;)
         unlink(path_of(entry, FILES[i]).s);
     rmdir(entry);
+}
+
+/* The seconds between entry i and the one before it in time. They are positive even if the clock was set back. */
+static double
+gap_before(const entry_list *list, size_t i)
+{
+    return 1 + fabs(parse_name(list->of[i]->d_name).time - parse_name(list->of[i + 1]->d_name).time);
+}
+
+/*
+ * Returns the entry whose neighbours have the most similar ages, which leaves the ages evenly spaced on a logarithmic
+ * scale. If the oldest entry went instead, a member that keeps changing its data could displace all good models within
+ * minutes. Test: bounded_archive.
+ */
+static size_t
+most_dispensable(const entry_list *list)
+{
+    size_t best = MODEL_ARCHIVE_RECENT;
+    double age = 0, least = INFINITY; /* age: of entry i - 1 */
+
+    for (size_t i = 1; i + 1 < list->count; i++) {
+        const double newer_gap = gap_before(list, i - 1), hole = newer_gap + gap_before(list, i);
+
+        if (i >= MODEL_ARCHIVE_RECENT && hole / age < least) {
+            least = hole / age;
+            best = i;
+        }
+        age += newer_gap;
+    }
+    return best;
+}
+
+static void
+thin_out(const char *archive)
+{
+    entry_list list = list_entries(archive);
+
+    while (list.count > MODEL_ARCHIVE_MAX) {
+        const size_t i = most_dispensable(&list);
+
+        remove_entry(path_of(archive, list.of[i]->d_name).s);
+        drop(&list, i);
+    }
+    free_entries(&list);
 }
 
 /* ---- what counts as a change */
@@ -146,21 +240,18 @@ static p2p_status
 add_if_new(const char *folder, const json_t *model, const char *time)
 {
     const path_text archive = path_of(folder, "models");
-    struct dirent **entries = NULL;
-    const int count = scandir(archive.s, &entries, is_entry, newest_first);
-    json_t *newest = count > 0 ? load_model(path_of(archive.s, entries[0]->d_name).s) : NULL;
+    entry_list list = list_entries(archive.s);
+    json_t *newest = list.count > 0 ? load_model(path_of(archive.s, list.of[0]->d_name).s) : NULL;
     const bool is_new = newest == NULL || !have_same_data(model, newest);
-    const unsigned long number = 1 + (count > 0 ? number_of(entries[0]->d_name) : 0);
-    const p2p_status st = is_new ? add_entry(folder, archive.s, number, time) : P2P_OK;
+    const unsigned long number = 1 + (list.count > 0 ? parse_name(list.of[0]->d_name).number : 0);
 
-    for (int i = 0; i < count; i++) {
-        if (is_new && st == P2P_OK && i + 1 >= MODEL_ARCHIVE_MAX)
-            remove_entry(path_of(archive.s, entries[i]->d_name).s);
-        free(entries[i]);
-    }
-    free(entries);
+    free_entries(&list);
     json_decref(newest);
-    return st;
+    if (!is_new)
+        return P2P_OK;
+    P2P_TRY(add_entry(folder, archive.s, number, time));
+    thin_out(archive.s);
+    return P2P_OK;
 }
 
 p2p_status

@@ -7,11 +7,12 @@
 
 #include <p2popt/status.h>
 
-enum { MODEL_ARCHIVE_MAX = 30 };
+enum { MODEL_ARCHIVE_MAX = 30, MODEL_ARCHIVE_RECENT = 10 };
 
 /**
  * Add the folder's current model, unless it is unchecked or belongs to the same data as the newest one in the archive.
- * Only the newest MODEL_ARCHIVE_MAX stay. P2P_EIO, P2P_ENOMEM.
+ * At most MODEL_ARCHIVE_MAX stay: the newest MODEL_ARCHIVE_RECENT, the first one, and others of all ages between them.
+ * P2P_EIO, P2P_ENOMEM.
  */
 p2p_status model_archive_update(const char *folder);
 
