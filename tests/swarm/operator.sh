@@ -6,8 +6,9 @@
 scenario() { mkdir "$1" && (cd "$1" && "$PYTHON" "$SRCDIR/tests/swarm/operator_scenarios.py" "$1"); }
 
 check "every site keeps one model for each change of the data" scenario archive
-check "only the newest 30 models are kept" scenario bounded_archive
+check "30 models are kept, and frequent changes do not displace the older ones" scenario bounded_archive
 check "a refused reload is visible until it is resolved" scenario refusal
+check "it is also visible in a model that this process has not written" scenario refusal_without_new_model
 check "a new level needs no operator, unless it is rare, and a broken export is refused" scenario new_level
 check "a stopped service reports its converged model" scenario clean_stop
 check "the dashboard sees the clean end of a resting robust service" scenario watched_stop

@@ -171,6 +171,30 @@ def refusal():
     assert not any(signs())
 
 
+def refusal_without_new_model():
+    """No model can follow the refusal: site 1 has restarted, and its only neighbour is down."""
+
+    def has_warning():
+        return any("refused to reload" in warning for warning in read("m1/model.json")["warnings"])
+
+    service = Service()
+    service.start()
+    service.stop()
+    before = read("m1/model.json")
+    node = start(1, "1.csv --allow-disclosure --control c1")
+    until(lambda: "pooled their columns" in log_of(1))
+    Path("1.csv").write_text("broken\n")
+    for count in 1, 2:
+        node.send_signal(signal.SIGHUP)
+        until(lambda: log_of(1).count("reload failed") == count)
+    after = read("m1/model.json")
+    assert has_warning() and {**after, "warnings": after["warnings"][1:]} == before
+    service.save(1)
+    node.send_signal(signal.SIGHUP)
+    until(lambda: not has_warning())
+    assert read("m1/model.json") == before
+
+
 def new_level():
     """The new level "fog" becomes the reference level, so all coefficients of its column change."""
     random, effects, tables = np.random.default_rng(0), {"fog": -3, "rain": 5, "sun": 0}, [[], []]

@@ -67,10 +67,10 @@ check "a killed site comes back by itself" returns
 
 # Site 0 gets a broken file while a fit waits for a suspended site.
 keeps_model() {
-    : >0/log && kill -STOP "$pid3" && cp 0/out/model.json before.json && kill -HUP "$pid1" || return 1
+    : >0/log && kill -STOP "$pid3" && cp 0/out/node-0.npy before.npy && kill -HUP "$pid1" || return 1
     wait_for 60 grep -q 'waiting for node 3' 0/log || show_logs || return 1
     mv 0/t.csv good.csv && echo broken >0/t.csv && kill -HUP "$pid0" && wait_for 60 grep -q 'reload failed' 0/log &&
-        cmp before.json 0/out/model.json || return 1
+        grep -q 'refused to reload' 0/out/model.json && cmp before.npy 0/out/node-0.npy || return 1
     before=$(models 0)
     kill -CONT "$pid3" && wait_for 60 has_more 0 "$before" && mv good.csv 0/t.csv && wait_for 60 is_certified
 }

@@ -1,11 +1,13 @@
 /* Writes the model file and prints advice for a single node, which has only its local data. */
 #include "operate/node_model.h"
 
+#include "operate/refused_reload.h"
 #include "run/model_output.h"
 #include "run/slow_run.h"
 
 #include <math.h>
 #include <stdlib.h>
+#include <string.h>
 #include <time.h>
 
 /* The problem and the solution of the node in double precision. */
@@ -94,7 +96,7 @@ node_model_publish(published_model *self, const p2p_report *report)
 bool
 node_model_use_published(node_outcome *o, const published_model *published)
 {
-    if (published == NULL || published->time == 0 || published->lacks_columns)
+    if (published == NULL || published->time == 0)
         return false;
     o->last = &published->report.report;
     o->x = p2p_view_of(published->model.x);
@@ -155,6 +157,54 @@ node_model_save(const node_outcome *o, p2p_save *save, const char *folder)
     if (st == P2P_OK)
         st = model_output_save(&model, save, folder);
     close_solved(&s);
+    return st;
+}
+
+/* Returns true if the list had such a warning. */
+static bool
+remove_refusal(json_t *warnings)
+{
+    for (size_t i = 0; i < json_array_size(warnings); i++) {
+        const char *text = json_string_value(json_array_get(warnings, i));
+
+        if (text != NULL && strncmp(text, REFUSED_RELOAD_PREFIX, strlen(REFUSED_RELOAD_PREFIX)) == 0)
+            return json_array_remove(warnings, i) == 0;
+    }
+    return false;
+}
+
+static p2p_status
+update_refusal(json_t *model, p2p_save *save, const char *path)
+{
+    const refused_reload refusal = refused_reload_get();
+    json_t *warnings = json_object_get(model, "warnings");
+    FILE *stream;
+
+    if (!json_is_array(warnings))
+        return p2p_fail(P2P_EIO, "%s: cannot be read as a model", path);
+    if (!remove_refusal(warnings) && !refusal.is_pending)
+        return P2P_OK;
+    if (refusal.is_pending && json_array_insert_new(warnings, 0, json_string(refusal.summary)) != 0)
+        return p2p_fail(P2P_ENOMEM, "%s: no memory", path);
+    P2P_TRY(p2p_save_open(save, path, P2P_FILE_PLAIN, &stream));
+    if (json_dumpf(model, stream, JSON_INDENT(2)) != 0 && !ferror(stream))
+        return p2p_fail(P2P_ENOMEM, "%s: no memory", path);
+    fputc('\n', stream);
+    return P2P_OK;
+}
+
+/* The file is edited, because the node cannot write it anew after a restart, a reload or the start of another fit. */
+p2p_status
+node_model_update_refusal(const char *folder)
+{
+    p2p_save save = { 0 };
+    char path[4200];
+
+    snprintf(path, sizeof path, "%s/model.json", folder);
+    json_t *model = json_load_file(path, 0, NULL);
+    const p2p_status st = p2p_save_finish(&save, update_refusal(model, &save, path));
+
+    json_decref(model);
     return st;
 }
 

@@ -43,7 +43,7 @@ typedef struct {
 
 /** Copy the report of an on_model callback. P2P_ENOMEM leaves no model. */
 p2p_status node_model_publish(published_model *self, const p2p_report *report);
-/** Make that the model of an outcome. Returns false if there is none, or it lacks its columns. */
+/** Make that the model of an outcome. Returns false if there is none. */
 bool node_model_use_published(node_outcome *outcome, const published_model *published);
 void node_model_clear_published(published_model *self);
 
@@ -54,6 +54,8 @@ void node_model_clear_published(published_model *self);
 void node_model_choose(node_outcome *outcome, const last_model *kept);
 /** Write FOLDER/model.json. The outcome must have a model. */
 p2p_status node_model_save(const node_outcome *outcome, p2p_save *save, const char *folder);
+/** Add the pending refusal of a reload to FOLDER/model.json, or remove a resolved one. P2P_EIO, P2P_ENOMEM. */
+p2p_status node_model_update_refusal(const char *folder);
 /** Print the table of coefficients, if the outcome has a model with one. */
 void node_model_print(const node_outcome *outcome, FILE *out);
 /** Print the reasons of a slow run. */

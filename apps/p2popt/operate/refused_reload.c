@@ -24,8 +24,7 @@ refused_reload_set(const char *reason)
     struct tm utc;
 
     strftime(record.summary, sizeof record.summary,
-             "this site refused to reload its data at %Y-%m-%dT%H:%M:%SZ, and still uses its earlier rows",
-             gmtime_r(&now, &utc));
+             REFUSED_RELOAD_PREFIX " at %Y-%m-%dT%H:%M:%SZ, and still uses its earlier rows", gmtime_r(&now, &utc));
     snprintf(record.reason, sizeof record.reason, "%s", reason);
     store(&record);
 }

@@ -5,9 +5,11 @@
 #ifndef REFUSED_RELOAD_H
 #define REFUSED_RELOAD_H
 
+#define REFUSED_RELOAD_PREFIX "this site refused to reload its data"
+
 typedef struct {
     bool is_pending;
-    char summary[128]; /* may leave the site */
+    char summary[128]; /* begins with the prefix, and may leave the site */
     char reason[1024]; /* may quote a value of the data, so it stays at the site */
 } refused_reload;
 
