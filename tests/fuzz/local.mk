@@ -21,6 +21,7 @@ fuzz_programs = \
 	fuzz_site_stats \
 	fuzz_proxy \
 	fuzz_relay \
+	fuzz_rest \
 	fuzz_roll_call \
 	fuzz_survey \
 	fuzz_swarm \
@@ -124,6 +125,11 @@ fuzz_jacobian_SOURCES = %D%/fuzz_jacobian.c $(fuzz_driver)
 fuzz_jacobian_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"jacobian\"
 fuzz_jacobian_LDFLAGS = $(fuzz_ldflags)
 fuzz_jacobian_LDADD = $(internal_ldadd)
+
+fuzz_rest_SOURCES = %D%/fuzz_rest.c $(fuzz_driver)
+fuzz_rest_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"rest\"
+fuzz_rest_LDFLAGS = $(fuzz_ldflags)
+fuzz_rest_LDADD = $(internal_ldadd)
 
 fuzz_survey_SOURCES = %D%/fuzz_survey.c $(fuzz_driver)
 fuzz_survey_CPPFLAGS = $(fuzz_cppflags) -DFUZZ_CORPUS=\"survey\"
