@@ -12,6 +12,7 @@ check "it is also visible in a model that this process has not written" scenario
 check "a new level needs no operator, unless it is rare, and a broken export is refused" scenario new_level
 check "a stopped service reports its converged model" scenario clean_stop
 check "the dashboard sees the clean end of a resting robust service" scenario watched_stop
+check "it tells SIGTERM from a crash, and shows the verdict of the terminal" scenario watched_signal
 check "a node whose run is over tells systemd that it is ready" scenario finished_run
 check "a node announces its end only after it has waited for a crashed site" scenario late_stopping
 plan

@@ -254,30 +254,51 @@ def clean_stop():
         assert "converged" in summary and not re.search("not converge|unchecked", summary)
 
 
-def watched_stop() -> None:
-    """The nodes of a robust service are resting whenever the page asks them, until they stop."""
+class Page:
+    """The events of `status --web`."""
 
-    def await_states(state: str) -> None:
-        for line in events:
-            states = re.findall(r'"state": ?"(running|ended|silent)"', line.decode())
-            assert "silent" not in states, line
-            if states.count(state) == 4:
-                return
+    def __init__(self):
+        with open("page.log", "w") as log:
+            command = [os.environ["P2POPT"], "status", "--web", "127.0.0.1:0", "s/swarm.yaml"]
+            PROCESSES.append(subprocess.Popen(command, stdout=log, stderr=log))
+        url = until(lambda: re.search(r"(http://\S+/)(\?\S+)\n", Path("page.log").read_text()))
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        self.events = opener.open(f"{url[1]}events{url[2]}", timeout=PATIENCE)
+
+    def await_states(self, *expected):
+        """Return the first event in which the nodes have these states. None may look crashed before."""
+        for line in map(bytes.decode, self.events):
+            states = tuple(re.findall(r'"state": ?"(running|ended|silent|failed)"', line))
+            assert "silent" not in states and "failed" not in states, line
+            if states == expected:
+                return line
         raise AssertionError("the page has closed")
 
+
+def watched_stop():
+    """The nodes of a robust service are resting whenever the page asks them, until they stop."""
     configure("--nodes 4 --max-byzantine 1 --rounds unlimited --data sample:heart")
     nodes = [start(rank, f"--control c{rank}") for rank in range(4)]
     until(lambda: all(read(f"m{rank}/model.json") for rank in range(4)))
-    with open("page.log", "w") as log:
-        command = [os.environ["P2POPT"], "status", "--web", "127.0.0.1:0", "s/swarm.yaml"]
-        PROCESSES.append(subprocess.Popen(command, stdout=log, stderr=log))
-    url = until(lambda: re.search(r"(http://\S+/)(\?\S+)\n", Path("page.log").read_text()))
-    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-    with opener.open(f"{url[1]}events{url[2]}", timeout=PATIENCE) as events:
-        await_states("running")
-        p2popt("stop c0 c1 c2 c3")
-        await_states("ended")
+    page = Page()
+    page.await_states(*["running"] * 4)
+    p2popt("stop c0 c1 c2 c3")
+    page.await_states(*["ended"] * 4)
     assert [node.wait(PATIENCE) for node in nodes] == [0] * 4
+
+
+def watched_signal():
+    """The service manager ends one site after the other. The last one has no neighbour that could report it."""
+    service = Service()
+    service.start()
+    page = Page()
+    page.await_states("running", "running")
+    service.nodes[1].terminate()
+    page.await_states("running", "ended")
+    service.nodes[0].terminate()
+    last = page.await_states("ended", "ended")
+    assert [node.wait(PATIENCE) for node in service.nodes] == [0, 0]
+    assert "converged" in last and not re.search("not converge|unchecked", last), last
 
 
 # ---- the service manager

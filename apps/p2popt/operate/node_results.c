@@ -35,16 +35,16 @@ node_reached(p2p_node *node, const p2p_swarm *swarm)
 
 /* A service that is stopped has not failed to converge: its result is its latest model. */
 static p2p_verdict_record
-verdict_of(const node_outcome *o)
+verdict_of(const p2p_node *node, const published_model *published)
 {
-    return o->published != NULL ? p2p_report_record(&o->published->report.report) : p2p_node_record(o->node);
+    return published != NULL ? p2p_report_record(&published->report.report) : p2p_node_record(node);
 }
 
 void
 node_print_json(const node_outcome *o, uint32_t rank)
 {
     const p2p_report *r = o->last;
-    const p2p_verdict_record verdict = verdict_of(o);
+    const p2p_verdict_record verdict = verdict_of(o->node, o->published);
     json_t *object =
         json_pack("{s:I, s:s, s:I, s:o, s:I, s:o, s:o, s:o}", "rank", (json_int_t)rank, "end",
                   run_end_name(p2p_node_end(o->node)), "rounds", (json_int_t)r->round, "local_objective",
@@ -128,7 +128,7 @@ void
 node_print_summary(const node_outcome *o, bool has_failed)
 {
     const p2p_report *r = o->last;
-    const p2p_verdict_record verdict = verdict_of(o);
+    const p2p_verdict_record verdict = verdict_of(o->node, o->published);
     const summary_traffic sent = { .bytes = (double)r->statistics->bytes_sent,
                                    .bits = (double)r->statistics->bits_sent,
                                    .vectors = (double)r->statistics->vectors_sent,
@@ -161,9 +161,9 @@ node_print_summary(const node_outcome *o, bool has_failed)
 
 /* The reason for a failure stays at its site, because it may quote the data. */
 json_t *
-node_public_summary(p2p_node *node, const p2p_report *last)
+node_public_summary(p2p_node *node, const p2p_report *last, const published_model *published)
 {
-    const p2p_verdict_record verdict = p2p_node_record(node);
+    const p2p_verdict_record verdict = verdict_of(node, published);
 
     summary_capture_begin();
     summary_print_status(&(summary_run){ .end = p2p_node_end(node),

@@ -11,7 +11,7 @@ int node_reached(p2p_node *node, const p2p_swarm *swarm);
 
 void node_print_json(const node_outcome *outcome, uint32_t rank);
 void node_print_summary(const node_outcome *outcome, bool has_failed);
-/** The fields Status and Verdict of a node that has ended, for other sites; see summary_capture_end. */
-json_t *node_public_summary(p2p_node *node, const p2p_report *last);
+/** The fields Status and Verdict of an ended node, for other sites (summary_capture_end). `published` may be NULL. */
+json_t *node_public_summary(p2p_node *node, const p2p_report *last, const published_model *published);
 
 #endif

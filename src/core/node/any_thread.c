@@ -214,7 +214,9 @@ p2p_node_check_successor(p2p_node *self, const p2p_node_config *given, const p2p
     *rows = NULL;
     P2P_TRY(p2pi_config_take(&config, given));
     P2PI_HOLD_NODE_LOCK(self->node_lock);
-    return p2pi_machine_check_successor(self->driver.machine, &config, details, rows);
+    P2P_TRY(p2pi_machine_check_successor(self->driver.machine, &config, details, rows));
+    self->driver.has_successor = true;
+    return P2P_OK;
 }
 
 p2p_end

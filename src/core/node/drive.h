@@ -29,6 +29,7 @@ typedef struct {
     p2p_vec point;              /* application-driven loop: receives the point of P2P_EVENT_GRADIENT; borrowed */
     uint32_t draw;              /* minibatch of this gradient */
     bool running;               /* the machine has started */
+    bool has_successor;         /* a reload has passed its test, so another node will answer the watchers */
     double started;
     struct {
         p2pi_sim *network; /* instead of `link`; borrowed, or NULL */
@@ -67,7 +68,7 @@ void p2pi_drive(p2pi_driver *self);
 void p2pi_drive_abandon(p2pi_driver *self, p2pi_finality finality);
 /** After the end, wait up to `seconds` for long messages to be sent. A request to suspend cuts the wait short. */
 void p2pi_drive_drain(p2pi_driver *self, double seconds);
-/** After the end, answer the enquiries that p2p_swarm_watch has announced. A request to suspend cuts this short. */
+/** After the end, answer the enquiries that p2p_swarm_watch has announced. A request to suspend shortens this. */
 void p2pi_drive_serve_watchers(p2pi_driver *self);
 
 #endif
