@@ -344,7 +344,9 @@ def late_stopping():
     node = start(0, "", NOTIFY_SOCKET=path)
     start(1, ""), start(2, f"--kill-after {rounds}")
     notices_until_stopping(listener)
-    assert "converged after" in log_of(0) and node.wait(PATIENCE) == 0
+    assert "Result files" in log_of(0)
+    # The crash may overtake the last messages in node 2's queue. The others then finish without it.
+    assert node.wait(PATIENCE) == (1 if "lacks node 2" in log_of(0) else 0)
 
 
 if __name__ == "__main__":
