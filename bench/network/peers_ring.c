@@ -91,7 +91,7 @@ add_node(p2p_swarm *swarm, p2p_identity *identity)
     const int fd = socket(AF_INET, SOCK_STREAM, 0);
     char endpoint[64];
 
-    if (bind(fd, (struct sockaddr *)&address, size) != 0 || listen(fd, NODES_MAX) != 0 ||
+    if (fd < 0 || bind(fd, (struct sockaddr *)&address, size) != 0 || listen(fd, NODES_MAX) != 0 ||
         getsockname(fd, (struct sockaddr *)&address, &size) != 0)
         need(p2p_fail(P2P_EIO, "no port is free"));
     snprintf(endpoint, sizeof endpoint, "tcp://127.0.0.%u:%u", host, ntohs(address.sin_port));

@@ -22,7 +22,8 @@ run(const char *program, const char *nodes, const char *dim, const char *rounds)
     int null = open("/dev/null", O_WRONLY);
 
     snprintf(problem, sizeof problem, "quadratic:dim=%s", dim);
-    dup2(null, STDOUT_FILENO);
+    if (null < 0 || dup2(null, STDOUT_FILENO) < 0)
+        _exit(127);
     execl(program, program, "run", "--transport", "sim", "--nodes", nodes, "--topology", "ring", "--method", "cold",
           "--compressor", "qinf:bits=2", "--problem", problem, "--rounds", rounds, "--report-every", rounds,
           "--tolerance", "0", "--quiet", (char *)NULL);
