@@ -161,9 +161,11 @@ add_json(const compare_study *study, p2p_save *save, const char *folder)
 {
     FILE *stream = NULL;
     json_t *result = compare_json(study);
-    p2p_status st = result != NULL ? output_open(save, folder, "result.json", &stream)
-                                   : p2p_fail(P2P_EIO, "the result cannot be written as JSON");
+    p2p_status st;
 
+    if (result == NULL)
+        return p2p_fail(P2P_EIO, "the result cannot be written as JSON");
+    st = output_open(save, folder, "result.json", &stream);
     if (st == P2P_OK) {
         json_dumpf(result, stream, JSON_INDENT(2));
         fputc('\n', stream);
