@@ -24,13 +24,38 @@ static const double CORRECTED = 0.5;    /* a correction multiplies the gap to th
 static const double PERIOD_SPAN = 0.02; /* the relative range of a column of years or of dates such as 20270131 */
 enum { ROWS_MIN = 10 };                 /* for a usable spread */
 enum { SHRINKAGE_MAX = 4 };             /* factor by which a file may become shorter */
+enum { USUAL_PERCENT_MIN = 80 };        /* of the earlier rows. Fewer are a sign of a cut */
 
 /* ---- the record */
 
-void
-p2pi_earlier_rows_write(p2pi_writer *w, uint32_t checksum, const p2pi_profile *profile)
+static uint32_t
+checksum_of(const p2pi_scan *scan)
 {
-    p2pi_write_uint(w, checksum, 4);
+    return p2pi_row_checksum_end(&scan->checksum, scan->salt);
+}
+
+/* A restart with the same file must not displace a version. */
+static void
+write_checksums(p2pi_writer *w, uint32_t newest, const p2pi_earlier_rows *earlier)
+{
+    uint32_t all[P2PI_VERSIONS_MAX] = { newest };
+
+    for (size_t k = 0, count = 1; earlier != NULL && k < P2PI_VERSIONS_MAX && count < P2PI_VERSIONS_MAX; k++)
+        if (earlier->checksums[k] != newest)
+            all[count++] = earlier->checksums[k];
+    for (size_t k = 0; k < P2PI_VERSIONS_MAX; k++)
+        p2pi_write_uint(w, all[k], 4);
+}
+
+void
+p2pi_earlier_rows_write(p2pi_writer *w, const p2pi_scan *scan, const p2pi_earlier_rows *earlier)
+{
+    const p2pi_profile *profile = &scan->profile;
+
+    write_checksums(w, checksum_of(scan), earlier);
+    p2pi_write_uint(w, scan->marks.count, 2);
+    for (size_t k = 0; k < scan->marks.count; k++)
+        p2pi_write_uint(w, scan->marks.of[k], 4);
     p2pi_writer length = *w;
 
     p2pi_write_uint(w, 0, 4);
@@ -45,7 +70,12 @@ p2pi_earlier_rows_write(p2pi_writer *w, uint32_t checksum, const p2pi_profile *p
 p2p_status
 p2pi_earlier_rows_read(p2pi_earlier_rows *out, p2pi_reader *r, p2pi_arena *arena)
 {
-    out->checksum = (uint32_t)p2pi_read_uint(r, 4);
+    for (size_t k = 0; k < P2PI_VERSIONS_MAX; k++)
+        out->checksums[k] = (uint32_t)p2pi_read_uint(r, 4);
+    out->marks.count = (size_t)p2pi_read_uint(r, 2);
+    r->failed |= out->marks.count > P2PI_MARKS_MAX;
+    for (size_t k = 0; k < out->marks.count && !r->failed; k++)
+        out->marks.of[k] = (uint32_t)p2pi_read_uint(r, 4);
     const size_t len = (size_t)p2pi_read_uint(r, 4);
     const uint8_t *bytes = p2pi_read_bytes(r, len);
 
@@ -309,16 +339,44 @@ check_columns(file_versions *v)
     return P2P_OK;
 }
 
-static p2p_status
-check_replacement(file_versions *v)
+static bool
+is_known_version(const p2pi_scan *scan, const p2pi_earlier_rows *earlier)
 {
-    char text[128];
+    for (size_t k = 0; k < P2PI_VERSIONS_MAX; k++)
+        if (earlier->checksums[k] == checksum_of(scan))
+            return true;
+    return false;
+}
 
-    if (SHRINKAGE_MAX * v->now->rows < v->before->rows && !is_confirmed(v, 0)) {
-        snprintf(text, sizeof text, "node %u has only %zu rows in place of %zu, so its file may be cut off", v->rank,
-                 (size_t)v->now->rows, (size_t)v->before->rows);
-        return refuse(v->now, 0, text);
-    }
+/*
+ * A shorter file has three signs of a cut, of which two must agree, because each is harmless alone. It is the beginning
+ * of the earlier file, as after the deletion of the last rows. It ends within a line, as while a logger writes it. It
+ * has lost many rows, as a sliding window may. The return to an earlier version is no cut, so that the operator can
+ * roll back. Test: a_cut_is_told_from_a_deletion.
+ */
+static p2p_status
+check_length(const file_versions *v, const p2pi_earlier_rows *earlier)
+{
+    const p2pi_row_marks *marks = &v->scan->marks;
+    const size_t rows = (size_t)v->now->rows, before = (size_t)v->before->rows, last = marks->count - 1;
+    const bool is_beginning = last < earlier->marks.count && marks->of[last] == earlier->marks.of[last];
+    const int signs = is_beginning + v->scan->is_unfinished + (100 * rows < USUAL_PERCENT_MIN * before);
+    char text[192];
+
+    if (rows >= before || is_confirmed(v, 0) || is_known_version(v->scan, earlier))
+        return P2P_OK;
+    if (signs < 2 && SHRINKAGE_MAX * rows >= before)
+        return P2P_OK;
+    snprintf(text, sizeof text, "node %u has only %s%zu rows in place of %zu%s, so its file may be cut off", v->rank,
+             is_beginning ? "the first " : "", rows, before,
+             v->scan->is_unfinished ? ", and a last line without a line end" : "");
+    return refuse(v->now, 0, text);
+}
+
+static p2p_status
+check_replacement(file_versions *v, const p2pi_earlier_rows *earlier)
+{
+    P2P_TRY(check_length(v, earlier));
     return total_gap(v->now, v->pooled) < CORRECTED * total_gap(v->before, v->pooled) ? P2P_OK : check_columns(v);
 }
 
@@ -336,9 +394,9 @@ p2pi_reloaded_rows_check(p2pi_scan *scan, const p2pi_earlier_rows *earlier, cons
         return P2P_OK;
     P2P_TRY(p2pi_scan_checksum(scan, rows, &checksum));
     v.rank = rank;
-    v.is_replaced = rows > scan->rows || checksum != earlier->checksum;
+    v.is_replaced = rows > scan->rows || checksum != earlier->checksums[0];
     if (v.is_replaced)
-        return check_replacement(&v);
+        return check_replacement(&v, earlier);
     if (rows == scan->rows)
         return P2P_OK;
     P2P_TRY(p2pi_new_rows_split(&parts, scan, rows, &scan->profile));

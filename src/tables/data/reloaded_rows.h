@@ -8,14 +8,23 @@
 #include "core/base/cursor.h"
 #include "tables/data/scan.h"
 
+/** The number of versions of its file that a site recognises. */
+enum { P2PI_VERSIONS_MAX = 64 };
+
 /** What a site remembers of a file. It never leaves the site. */
 typedef struct {
-    uint32_t checksum;    /* p2pi_scan_checksum of all rows */
+    uint32_t checksums[P2PI_VERSIONS_MAX]; /* p2pi_scan_checksum of it, then of the versions before it; 0: none */
+    p2pi_row_marks marks;
     p2pi_profile profile; /* with the minimum of each column */
 } p2pi_earlier_rows;
 
-/** Write the checksum (4 bytes), the length of the profile (4), the profile, and the minima (8 each). */
-void p2pi_earlier_rows_write(p2pi_writer *w, uint32_t checksum, const p2pi_profile *profile);
+/**
+ * Write the record of a scan: the checksums (4 bytes each), the number of marks (2), the marks (4 each), the length of
+ * the profile (4), the profile, and the minima (8 each).
+ *
+ * @param earlier the record of the version before, or NULL.
+ */
+void p2pi_earlier_rows_write(p2pi_writer *w, const p2pi_scan *scan, const p2pi_earlier_rows *earlier);
 /** The result points into the bytes and the arena. P2P_EPROTO, P2P_ENOMEM. */
 p2p_status p2pi_earlier_rows_read(p2pi_earlier_rows *out, p2pi_reader *r, p2pi_arena *arena);
 

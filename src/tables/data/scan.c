@@ -60,6 +60,15 @@ add_features(p2pi_scan *self, const p2pi_record *row)
     return entries;
 }
 
+static void
+add_mark(p2pi_scan *self)
+{
+    const bool is_due = self->rows >> __builtin_ctzll(self->rows) >> P2PI_MARK_BITS == 0;
+
+    if (is_due && self->marks.count < P2PI_MARKS_MAX)
+        self->marks.of[self->marks.count++] = (uint32_t)self->checksum.sum;
+}
+
 static p2p_status
 add_row(void *user, const p2pi_record *row)
 {
@@ -81,6 +90,7 @@ add_row(void *user, const p2pi_record *row)
     if (!self->table.for_schema) { /* only the rows of a training are compared between nodes */
         stir_row(&self->digest, row);
         p2pi_row_checksum_add(&self->checksum, row);
+        add_mark(self);
     }
     return p2pi_scan_is_table(self) ? P2P_OK : p2pi_column_sums_add(&self->sums, row);
 }
@@ -344,8 +354,10 @@ first_pass(p2pi_scan *self, const char *site, const p2p_schema *schema)
 
     p2pi_pass_begin(self->origin.input.path, 1);
     st = open_file(self, site, schema);
+    self->origin.input.is_unfinished = &self->is_unfinished;
     if (st == P2P_OK)
         st = p2pi_scan_read(self, add_row, self);
+    self->origin.input.is_unfinished = NULL; /* the file may grow before a later pass */
     if (st == P2P_OK)
         st = finish_profile(self);
     if (st == P2P_OK)

@@ -9,6 +9,17 @@
 #include "tables/data/site_fit.h"
 #include "tables/data/table/table_rows.h"
 
+/**
+ * A *mark* is a checksum of the first n rows, for each n with at most P2PI_MARK_BITS significant bits. A file therefore
+ * has its last mark within its last 3 %, and shares all its marks with any file that continues it.
+ */
+enum { P2PI_MARK_BITS = 6, P2PI_MARKS_MAX = 32 << (P2PI_MARK_BITS - 1) };
+
+typedef struct {
+    size_t count;
+    uint32_t of[P2PI_MARKS_MAX];
+} p2pi_row_marks;
+
 typedef struct p2pi_scan {
     p2pi_origin origin;
     p2pi_table table; /* zeroed for a non-tabular format */
@@ -19,8 +30,10 @@ typedef struct p2pi_scan {
     p2pi_codes *codes; /* of the columns of the profile */
     uint64_t digest;   /* of the rows and of the options that change them. It is independent of the format */
     p2pi_row_checksum checksum;
+    p2pi_row_marks marks;
     uint32_t salt;      /* of the checksum; the owner of the scan may set it */
     bool is_site;       /* the file is a site's own */
+    bool is_unfinished; /* its last line has no end, and was ignored (p2pi_input.may_grow) */
     p2pi_site_fit *fit; /* only of such a file; NULL: none */
     size_t rows, entries;
     p2pi_column_sums sums; /* zeroed for a tabular format */

@@ -40,6 +40,8 @@ p2pi_table_notes_restore(p2pi_provider *provider, p2pi_span notes)
     if (p2pi_reader_left(&r) > 0 && self->growth.exchange != NULL)
         P2P_TRY(restore_levels(self, &r));
     self->notes.earlier = earlier;
+    if (provider->setup.renews) /* it remains the reference until a fit has accepted other rows */
+        self->notes.rows = notes;
     return P2P_OK;
 }
 
@@ -48,14 +50,12 @@ p2pi_table_notes_take_rows(p2pi_tables *self)
 {
     enum { CAPACITY = 2 * P2PI_COLUMN_STATISTICS_BYTES };
     uint8_t *bytes, *kept;
-    uint32_t checksum;
 
-    P2P_TRY(p2pi_scan_checksum(self->scan, self->scan->rows, &checksum));
     if ((bytes = malloc(CAPACITY)) == NULL)
         return p2pi_fail_memory("columns", CAPACITY);
     p2pi_writer w = p2pi_writer_of(bytes, CAPACITY);
 
-    p2pi_earlier_rows_write(&w, checksum, &self->scan->profile);
+    p2pi_earlier_rows_write(&w, self->scan, self->notes.earlier);
     const size_t len = (size_t)(w.at - bytes);
 
     if (!w.failed && (kept = p2pi_arena_take(self->node->arena, len)) != NULL)

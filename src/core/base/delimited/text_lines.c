@@ -144,6 +144,8 @@ read_lines(line_reader *self)
     }
     if (self->is_invalid)
         return refuse_bytes(self, "the text is not UTF-8");
+    if (self->source->may_grow && self->source->is_unfinished != NULL)
+        *self->source->is_unfinished = strspn(self->buffer, " \t") < held;
     return held > 0 && !self->source->may_grow ? visit_line(self, self->buffer) : P2P_OK;
 }
 

@@ -22,6 +22,7 @@ typedef struct {
     const char *path;     /* for errors */
     const char *encoding; /* as for iconv; "": UTF-8, in a format that has no option for it */
     bool may_grow;        /* a logger may be writing the file, so a last line without a line end is ignored */
+    bool *is_unfinished;  /* set to whether such a line was ignored; may be NULL */
     /** Read up to `cap` bytes. *got is 0 at the end. `line` is the number of lines so far, for errors. */
     p2p_status (*read)(void *stream, char *bytes, size_t cap, size_t line, size_t *got);
     void *stream;

@@ -52,6 +52,7 @@ typedef struct {
     p2pi_table_param param;
     const char *columns; /* the `columns` setting (see p2popt-swarm(5)), or NULL */
     bool may_grow;       /* a logger may be writing the file, so a last line without a line end is ignored */
+    bool *is_unfinished; /* set to whether such a line was ignored; may be NULL */
     const struct p2p_frame *frame; /* columns in memory that take the place of the file, or NULL */
 } p2pi_input;
 

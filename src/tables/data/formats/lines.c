@@ -62,6 +62,7 @@ read_part(const p2pi_input *input, const char *file, const char *path, file_part
     const p2pi_text_source source = { .path = path,
                                       .encoding = input->param.encoding.s,
                                       .may_grow = input->may_grow && part.part + 1 == part.parts,
+                                      .is_unfinished = input->is_unfinished,
                                       .read = read_bytes,
                                       .stream = &part };
     struct stat about;
