@@ -79,6 +79,7 @@ void p2pi_loading_close_problem(p2pi_tables *self);
 /** Operations of the provider. */
 void p2pi_loading_start(p2pi_provider *provider);
 p2p_status p2pi_loading_advance(p2pi_provider *provider, bool is_greeted);
+p2p_status p2pi_loading_recall(p2pi_provider *provider, p2pi_span columns);
 p2p_status p2pi_loading_dry_run(p2pi_provider *provider);
 
 /* ---- column_versions.c */

@@ -60,7 +60,7 @@ members_of(const p2pi_machine *self)
     return p2pi_short_hash_end(&hash, 8);
 }
 
-/* Load the state file and set has_saved_startup. P2P_EREFUSED if the file belongs to another swarm. */
+/* Load the state file. P2P_EREFUSED if it belongs to another swarm. */
 static p2p_status
 read_state(p2pi_machine *self)
 {
@@ -70,10 +70,11 @@ read_state(p2pi_machine *self)
     if (state.name != name_of(self))
         return p2p_fail(P2P_EREFUSED, "%s: belongs to a continuous swarm with a different name or different settings",
                         self->continuous.path);
-    P2P_TRY(p2pi_provider_restore(self->provider, state.columns));
+    if (self->rest == NULL)
+        P2P_TRY(p2pi_provider_restore(self->provider, state.columns));
     P2P_TRY(p2pi_provider_restore_notes(self->provider, state.notes));
     self->continuous.state = state;
-    self->node.has_saved_startup = true;
+    self->node.has_saved_startup = self->rest == NULL;
     /* Convert the wall-clock time of the saved model (0: none has converged) to an offset from this start. */
     if (state.time != 0)
         self->continuous.published_after = fmin((double)state.time - (double)time(NULL), 0);
@@ -103,7 +104,7 @@ p2pi_continuous_open(p2pi_machine *self, const p2p_node_config *config)
         P2P_TRY(copy_model(self, &self->continuous.start, p2p_view_of(self->setup.start)));
     self->continuous.published_after = NAN;
     self->continuous.allows_minority = config->allow_missing != 0;
-    if (!node->values->is_continuous || folder == NULL)
+    if ((!node->values->is_continuous && self->rest == NULL) || folder == NULL)
         return P2P_OK;
     const size_t size = strlen(folder) + sizeof "/node-4294967295.state";
 
@@ -116,6 +117,11 @@ p2pi_continuous_open(p2pi_machine *self, const p2p_node_config *config)
     if (access(self->continuous.path, F_OK) != 0)
         return P2P_OK;
     st = read_state(self);
+    if (st == P2P_OK && self->rest != NULL) {
+        st = p2pi_provider_recall(self->provider, self->continuous.state.columns);
+        if (st != P2P_EPROTO)
+            return st;
+    }
     if (st == P2P_OK || st == P2P_ENOMEM || st == P2P_EIO)
         return st;
     self->continuous.why_unused = p2pi_arena_text(node->arena, p2p_last_error());
@@ -126,10 +132,10 @@ void
 p2pi_continuous_report(const p2pi_machine *self)
 {
     if (self->continuous.why_unused != NULL)
-        p2pi_node_log(
-            &self->node, P2P_LOG_WARNING,
-            "%s; the node will fetch the problem from a neighbour, or set up the swarm again with all members",
-            self->continuous.why_unused);
+        p2pi_node_log(&self->node, P2P_LOG_WARNING, "%s; the node %s", self->continuous.why_unused,
+                      self->rest != NULL
+                          ? "cannot compare its data with those of its last fit"
+                          : "will fetch the problem from a neighbour, or set up the swarm again with all members");
     if (self->node.saves_startup && self->node.values->min_nodes > 0)
         p2pi_node_log(&self->node, P2P_LOG_WARNING,
                       "min-nodes has no effect in continuous mode: the first start requires all members, and a "
@@ -160,6 +166,11 @@ p2pi_continuous_found(p2pi_machine *self)
     p2pi_node_state *node = &self->node;
     p2pi_continuous_state *state = &self->continuous.state;
 
+    if (self->rest != NULL) {
+        state->name = name_of(self);
+        save(self);
+        return P2P_OK;
+    }
     if (!self->plan.keeps_state)
         p2pi_continuous_forget(self);
     if (!self->plan.keeps_state)
@@ -313,6 +324,15 @@ log_if_changed(p2pi_machine *self, const p2p_verdict_record *verdict, const char
         p2pi_node_log(&self->node, P2P_LOG_WARNING, "keeping the latest converged model: %s", objection);
 }
 
+void
+p2pi_continuous_note_model(p2pi_machine *self)
+{
+    self->continuous.published_after = self->node.now - self->clock.started;
+    self->continuous.state.time = (uint64_t)time(NULL);
+    if (self->node.has_saved_startup || self->rest != NULL)
+        save(self);
+}
+
 /*
  * Accept and save the checked point x if it has converged and covers enough sites. Returns true if so.
  */
@@ -326,13 +346,11 @@ p2pi_continuous_publish(p2pi_machine *self, p2p_view x, const p2p_verdict_record
         self->continuous.unsolved_hops = self->continuous.stuck_after = 0;
     if (verdict->outcome == P2P_NOT_CONVERGED || objection != NULL)
         return false;
-    self->continuous.published_after = self->node.now - self->clock.started;
     if (self->node.has_saved_startup) {
         p2p_vec_convert(self->continuous.state.model, x);
-        self->continuous.state.time = (uint64_t)time(NULL);
         self->continuous.state.members = members_of(self);
-        save(self);
     }
+    p2pi_continuous_note_model(self);
     return true;
 }
 

@@ -11,13 +11,19 @@
  * All other state is disposable, as in crash-only software. After a divergence, a stall, the removal of a member or
  * the last usable round, the node ends its session (p2pi_shutdown_restart) and the driver starts a new one
  * (p2pi_machine_restart).
+ *
+ * A robust service (robust_service.h) repeats its start-up for each fit, so its file has no start values and no model.
+ * It serves only to test the site's data after a restart, and to keep the age of the model.
  */
 #ifndef P2PI_CONTINUOUS_MODE_H
 #define P2PI_CONTINUOUS_MODE_H
 
 #include "core/node/protocol/components.h"
 
-/** Read the state file, if any. One that is damaged or has other settings is ignored. P2P_EIO, P2P_ENOMEM. */
+/**
+ * Read the state file, if any. One that is damaged or has other settings is ignored. P2P_EIO, P2P_ENOMEM; in a robust
+ * service, also the refusal of the data by p2pi_provider_recall.
+ */
 p2p_status p2pi_continuous_open(p2pi_machine *self, const p2p_node_config *config);
 /** Warn about an ignored state file or setting. */
 void p2pi_continuous_report(const p2pi_machine *self);
@@ -43,6 +49,8 @@ p2p_view p2pi_continuous_model(const p2pi_machine *self);
 /** Returns true if all other members were removed. The node then does its rounds alone. */
 bool p2pi_continuous_has_one_member(const p2pi_machine *self);
 
+/** Record that a model is published now, and save the state. */
+void p2pi_continuous_note_model(p2pi_machine *self);
 /** Accept and save the checked point x if it has converged and covers enough members. Returns true if so. */
 bool p2pi_continuous_publish(p2pi_machine *self, p2p_view x, const p2p_verdict_record *verdict);
 /**

@@ -3,6 +3,7 @@
 
 #include "core/base/text.h"
 #include "core/node/byzantine/rest.h"
+#include "core/node/protocol/continuous/continuous_mode.h"
 #include "core/node/protocol/monitoring/recording.h"
 #include "core/problem/problems.h"
 #include "core/wire/short_hash.h"
@@ -240,7 +241,7 @@ publish(p2pi_machine *self)
     }
     p2pi_node_log(&self->node, verdict.certificate == P2P_CERTIFICATE_VALID ? P2P_LOG_NOTICE : P2P_LOG_WARNING,
                   "new model after %u rounds: %s", self->node.round, p2p_verdict_describe(&verdict).s);
-    self->continuous.published_after = self->node.now - self->clock.started;
+    p2pi_continuous_note_model(self);
     p2pi_recording_fit(self, &verdict);
     return digest_of(p2pi_recording_point(self));
 }
