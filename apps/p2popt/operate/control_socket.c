@@ -8,6 +8,7 @@
 #include "common/swarm_arguments.h"
 #include "operate/node_health.h"
 #include "operate/refused_reload.h"
+#include "operate/service_result.h"
 #include "os_descriptor.h"
 
 #include <errno.h>
@@ -81,15 +82,18 @@ admit(const control_socket *self)
     return json_pack("{s:I, s:I}", "members", keys, "nodes", nodes);
 }
 
-/* Unlike a query from another site, this one may learn why a reload was refused. */
+/* Unlike a query from another site, this one may learn why a reload was refused or a fit has failed. */
 static json_t *
 status(const control_socket *self)
 {
     const refused_reload refusal = refused_reload_get();
+    const failed_fits fits = service_result_failed_fits();
     json_t *answer = node_health_json(self->subject.node, self->subject.swarm, self->subject.swarm_file);
 
     if (refusal.is_pending)
         json_object_set_new(answer, "refused_reload_reason", json_text(refusal.reason));
+    if (fits.count > 0)
+        json_object_set_new(answer, "failed_fit_reason", json_text(fits.reason));
     return answer;
 }
 

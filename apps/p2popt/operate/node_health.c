@@ -5,6 +5,7 @@
 #include "common/option_names.h"
 #include "common/swarm_arguments.h"
 #include "operate/refused_reload.h"
+#include "operate/service_result.h"
 #include "os_memory.h"
 #include "run/site_waits.h"
 #include "run/site_work.h"
@@ -100,6 +101,45 @@ named_rank(const p2p_swarm *swarm, size_t rank)
     return object;
 }
 
+/* Returns the members that the latest model does not include, each with its participation. swarm may be NULL. */
+static json_t *
+left_out_sites(const p2p_swarm *swarm)
+{
+    json_t *verdict = service_result_verdict(), *list = json_array();
+    const json_t *all = json_object_get(json_object_get(verdict, "diagnostics"), "participation");
+
+    for (size_t rank = 0; rank < json_array_size(all); rank++) {
+        const char *word = json_string_value(json_array_get(all, rank));
+
+        if (word == NULL || strcmp(word, p2p_participation_name(P2P_NODE_INCLUDED)) == 0 ||
+            strcmp(word, p2p_participation_name(P2P_NODE_VACANT)) == 0)
+            continue;
+        json_t *site = named_rank(swarm, rank);
+
+        json_object_set_new(site, "participation", json_text(word));
+        json_array_append_new(list, site);
+    }
+    json_decref(verdict);
+    return list;
+}
+
+/* Only a service has these members, and only while something is wrong. */
+static void
+add_troubles(json_t *object, const p2p_swarm *swarm)
+{
+    const refused_reload refusal = refused_reload_get();
+    const size_t failures = service_result_failed_fits().count;
+    json_t *left_out = left_out_sites(swarm);
+
+    if (refusal.is_pending)
+        json_object_set_new(object, "refused_reload", json_text(refusal.summary));
+    if (failures > 0)
+        json_object_set_new(object, "failed_fits", json_integer((json_int_t)failures));
+    if (json_array_size(left_out) > 0)
+        json_object_set(object, "left_out_sites", left_out);
+    json_decref(left_out);
+}
+
 static json_t *
 site_json(const p2p_swarm *swarm, size_t rank, p2p_site site)
 {
@@ -137,7 +177,6 @@ add_sites(json_t *object, p2p_node *node, const p2p_swarm *swarm)
 static json_t *
 health_json(p2p_node *node, const p2p_swarm *swarm)
 {
-    const refused_reload refusal = refused_reload_get();
     json_t *list = json_array(), *object;
     p2p_health h;
     p2p_statistics s;
@@ -166,8 +205,7 @@ health_json(p2p_node *node, const p2p_swarm *swarm)
     json_object_set_new(object, "check_age_seconds", json_number(h.check_age));
     json_object_set_new(object, "checkpoint_age_seconds", json_number(h.checkpoint_age));
     json_object_set_new(object, "model_age_seconds", json_number(h.model_age));
-    if (refusal.is_pending)
-        json_object_set_new(object, "refused_reload", json_text(refusal.summary));
+    add_troubles(object, swarm);
     json_add_quality(object, s.accuracy, s.validation_loss, s.validation_accuracy);
     add_name(object, swarm, h.rank);
     add_shares(object, node, &h);
@@ -348,6 +386,20 @@ print_neighbours(FILE *out, const p2p_neighbour *n, size_t count)
                 n[i].exchanges);
 }
 
+static void
+print_troubles(FILE *out)
+{
+    json_t *left_out = left_out_sites(NULL);
+
+    gauge(out, "last_reload_successful", "0 from a refused reload of the data until the next successful one.",
+          !refused_reload_get().is_pending);
+    gauge(out, "failed_fits", "Fits of a robust service that have given no model since the latest one.",
+          (double)service_result_failed_fits().count);
+    gauge(out, "left_out_sites", "Members that the latest model of continuous mode lacks or excludes.",
+          (double)json_array_size(left_out));
+    json_decref(left_out);
+}
+
 char *
 node_health_metrics(p2p_node *node, size_t *len)
 {
@@ -366,8 +418,7 @@ node_health_metrics(p2p_node *node, size_t *len)
         gauge(out, "check_age_seconds", "Seconds since the last convergence check.", h.check_age);
         gauge(out, "checkpoint_age_seconds", "Seconds since the last checkpoint was written.", h.checkpoint_age);
         gauge(out, "model_age_seconds", "Seconds since the latest converged model, in continuous mode.", h.model_age);
-        gauge(out, "last_reload_successful", "0 from a refused reload of the data until the next successful one.",
-              !refused_reload_get().is_pending);
+        print_troubles(out);
         gauge(out, "consensus_distance", "Root mean square distance to the neighbours.", h.consensus);
         gauge(out, "optimality", "Optimality measure of the last convergence check, such as a bound on f - f*.",
               s.optimality);

@@ -127,6 +127,23 @@ print_swarm(const json_t *status)
                       age_of(status, "checkpoint_age_seconds", "checkpoint").s);
     if (json_is_number(json_object_get(status, "model_age_seconds")))
         terminal_line(stdout, "continuous mode: %s", age_of(status, "model_age_seconds", "converged model").s);
+}
+
+/* What is wrong with a service that otherwise looks healthy. */
+static void
+print_troubles(const json_t *status)
+{
+    const json_t *left_out = json_object_get(status, "left_out_sites");
+
+    for (size_t i = 0; i < json_array_size(left_out); i++)
+        terminal_line(stdout, "warning: node %s is %s from the latest model", label(json_array_get(left_out, i)).s,
+                      text(json_array_get(left_out, i), "participation"));
+    if (number(status, "failed_fits") > 1)
+        terminal_line(stdout, "warning: the last %.0f fits gave no certified model", number(status, "failed_fits"));
+    else if (number(status, "failed_fits") > 0)
+        terminal_line(stdout, "warning: the last fit gave no certified model");
+    if (json_object_get(status, "failed_fit_reason") != NULL)
+        terminal_line(stdout, "reason: %s", text(status, "failed_fit_reason"));
     if (json_object_get(status, "refused_reload") != NULL)
         terminal_line(stdout, "warning: %s", text(status, "refused_reload"));
     if (json_object_get(status, "refused_reload_reason") != NULL)
@@ -199,6 +216,7 @@ print_table(const json_t *status, bool shows_all)
         share * number(status, "compute_seconds"), share * number(status, "encode_seconds"),
         share * number(status, "decode_seconds"), share * number(status, "wait_seconds"));
     print_swarm(status);
+    print_troubles(status);
     print_waits(status, neighbours);
     print_pace(status);
     print_iterate(status);

@@ -75,6 +75,9 @@ typedef void p2p_round_fn(void *user, uint32_t round);
  */
 typedef void p2p_withdraw_fn(void *user, const char *error);
 
+/** Callback of a robust service, in place of on_model if a fit gives no model. The reason may quote the data. */
+typedef void p2p_failed_fit_fn(void *user, const char *reason);
+
 /**
  * Callback that answers a query from p2popt-status(1). It runs on the node's thread, at most a few times per second.
  *
@@ -108,6 +111,7 @@ typedef struct {
     p2p_round_fn *on_round;
     p2p_ask_fn *on_ask;           /* NULL: status queries get no reply */
     p2p_withdraw_fn *on_withdraw; /* NULL: start-up errors go to `on_log` */
+    p2p_failed_fit_fn *on_failed_fit;
 } p2p_node_details;
 
 /** Like p2p_node_new, with further settings. */

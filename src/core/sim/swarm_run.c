@@ -293,6 +293,7 @@ refuse_members_of_one_node(const p2p_node_config *config, const p2p_node_details
         { "on_round", details->on_round != NULL },
         { "on_model", config->on_model != NULL },
         { "on_withdraw", details->on_withdraw != NULL },
+        { "on_failed_fit", details->on_failed_fit != NULL },
         { "data->audit_log", p2pi_table_of(config).audit_log != NULL },
     };
 

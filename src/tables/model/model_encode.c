@@ -143,14 +143,22 @@ has_attacked(const p2p_training *t, size_t rank)
     return t->ignored != NULL && t->ignored[rank];
 }
 
-/* Returns whether a site influenced the model: true, false, or null if that is unknown. A robust aggregator may have
- * left out a site that was present, so only its share shows its influence. A site that one node of a sparse graph has
- * left out can still reach that node through others. share may be NULL. */
+static bool
+is_excluded(const p2p_training *t, size_t rank)
+{
+    return t->verdict != NULL && p2p_verdict_excludes(t->verdict, rank);
+}
+
+/* Returns whether the result includes a site: true, false, or null if that is unknown. A robust aggregator may have
+ * left out a site that was present, so only its share or the certificate shows that it is included. A site that one
+ * node of a sparse graph has left out can still reach that node through others. share may be NULL. */
 static json_t *
 contributed_json(const p2p_training *t, size_t rank, const p2p_site_share *share)
 {
-    if (has_attacked(t, rank))
+    if (has_attacked(t, rank) || is_excluded(t, rank))
         return json_false();
+    if (t->share_count == 0 && t->verdict != NULL && p2p_verdict_covers(t->verdict, rank))
+        return json_true();
     if (share == NULL || isnan(share->use.share))
         return t->tolerated > 0 || t->share_count > 0 ? json_null() : json_true();
     if (share->use.share > 0 && !p2p_share_warning(share, NULL, 0))
@@ -279,6 +287,30 @@ warning_json(const p2p_training *t, char text[P2PI_NOTICE_MAX])
     return json_text(text);
 }
 
+static bool
+is_missing(const p2p_training *t, size_t rank)
+{
+    for (size_t i = 0; i < t->missing_count; i++)
+        if (t->missing[i] == rank)
+            return true;
+    return false;
+}
+
+/* The exclusion of a failed node or a simulated attacker says nothing about its data. */
+static void
+add_exclusions(json_t *warnings, const p2p_training *t)
+{
+    char text[P2PI_NOTICE_MAX];
+
+    for (size_t rank = 0; rank < t->nodes; rank++) {
+        if (!is_excluded(t, rank) || is_missing(t, rank) || has_attacked(t, rank))
+            continue;
+        snprintf(text, sizeof text, "the %s excludes site %zu, so the model may not suit its data",
+                 p2p_verdict_covers(t->verdict, rank) ? "final refit" : "certificate", rank);
+        json_array_append_new(warnings, warning_json(t, text));
+    }
+}
+
 static json_t *
 warnings_json(const p2pi_differences *differences, const p2p_schema *schema, const p2p_training *t)
 {
@@ -293,6 +325,7 @@ warnings_json(const p2pi_differences *differences, const p2p_schema *schema, con
     for (size_t i = 0; i < t->share_count; i++)
         if (!has_attacked(t, t->shares[i].rank) && p2p_share_warning(&t->shares[i], text, sizeof text))
             json_array_append_new(list, warning_json(t, text));
+    add_exclusions(list, t);
     return list;
 }
 

@@ -12,7 +12,7 @@ check_tool_SOURCES = %D%/check_tool.c %D%/check_dashboard.c %D%/check_gof.c %D%/
 	apps/p2popt/run/failed_sites.c apps/p2popt/run/failure_reasons.c \
 	apps/p2popt-lab/gof/gof_domain.c apps/p2popt-lab/gof/gof_statistic.c apps/p2popt-lab/plan/plan_search.c apps/p2popt-lab/plan/step_model.c \
 	apps/p2popt/operate/log_file.c apps/p2popt/operate/node_health.c apps/p2popt/operate/refused_reload.c \
-	apps/p2popt/run/site_waits.c apps/p2popt/run/site_work.c \
+	apps/p2popt/operate/service_result.c apps/p2popt/run/site_waits.c apps/p2popt/run/site_work.c \
 	apps/p2popt/web/dashboard.c apps/p2popt/web/swarm_view.c \
 	apps/p2popt/common/child.c apps/p2popt/common/plot.c apps/p2popt/web/share_view.c \
 	apps/p2popt/common/output_file.c apps/p2popt/run/history_file.c apps/p2popt/run/report_pipe.c

@@ -220,23 +220,28 @@ digest_of(p2p_view x)
     return p2pi_short_hash_end(&hash, 8) | 1;
 }
 
+static void
+report_failed_fit(const p2pi_machine *self, const char *reason)
+{
+    if (self->setup.details.on_failed_fit != NULL)
+        self->setup.details.on_failed_fit(self->node.user, reason);
+    p2pi_node_log(&self->node, P2P_LOG_WARNING, "the fit has no certified model, so any earlier one remains: %s",
+                  reason);
+}
+
 /* Returns the digest of the model if it was published, and otherwise 0. */
 static uint64_t
 publish(p2pi_machine *self)
 {
-    static const char keeps[] = "the fit has no certified model, so any earlier one remains";
-
     if (self->end.reason == P2P_END_FAILED) {
-        p2pi_node_log(&self->node, P2P_LOG_WARNING, "%s: %s", keeps,
-                      self->end.message != NULL ? self->end.message : "no memory");
+        report_failed_fit(self, self->end.message != NULL ? self->end.message : "no memory");
         return 0;
     }
     const p2p_verdict_record verdict = p2pi_machine_verdict(self);
 
     if (!is_certified(self, &verdict)) {
-        p2pi_node_log(&self->node, P2P_LOG_WARNING, "%s: %s", keeps,
-                      self->end.reason == P2P_END_STOPPED ? "other nodes have stopped it"
-                                                          : p2p_verdict_describe(&verdict).s);
+        report_failed_fit(self, self->end.reason == P2P_END_STOPPED ? "other nodes have stopped it"
+                                                                    : p2p_verdict_describe(&verdict).s);
         return 0;
     }
     p2pi_node_log(&self->node, verdict.certificate == P2P_CERTIFICATE_VALID ? P2P_LOG_NOTICE : P2P_LOG_WARNING,
