@@ -215,7 +215,7 @@ node_model_print(const node_outcome *outcome, FILE *out)
     const node_outcome *o = node_model_use_published(&kept, outcome->published) ? &kept : outcome;
     solved s = { 0 };
 
-    if (o->published != NULL && o->published->lacks_columns)
+    if (o->earlier_verdict != NULL || (o->published != NULL && o->published->lacks_columns))
         return;
     if (o->x.data != NULL && p2p_node_data(o->node) != NULL && open_solved(&s, o) == P2P_OK) {
         const p2p_verdict_record verdict = p2p_report_record(o->last);

@@ -37,6 +37,7 @@ typedef struct {
     /* continuous mode: wall-clock time of the convergence check that gave x; 0: the run has ended */
     double checked_at;
     const published_model *published; /* after a stop: what the files keep instead of x; NULL: nothing */
+    json_t *earlier_verdict;          /* the same for a model from before the last reload or restart; NULL: none */
     const char *warning;              /* for the model file; may be NULL */
     bool is_incomplete;               /* the totals of `last` may lack those of earlier processes */
 } node_outcome;

@@ -4,6 +4,7 @@
 #include "common/json_output.h"
 #include "common/summary.h"
 #include "common/swarm_arguments.h"
+#include "operate/service_result.h"
 #include "run/run_results.h"
 #include "run/site_waits.h"
 
@@ -40,6 +41,17 @@ verdict_of(const p2p_node *node, const published_model *published)
     return published != NULL ? p2p_report_record(&published->report.report) : p2p_node_record(node);
 }
 
+/* A node with an iterate has its own verdict, unless that is of a robust fit which the service has not published. */
+json_t *
+node_earlier_verdict(p2p_node *node, const published_model *published)
+{
+    const bool has_own_verdict = p2p_node_solution(node).data != NULL && p2p_node_record(node).tolerated == 0;
+
+    if (published != NULL || has_own_verdict || p2p_node_end(node) == P2P_END_FAILED)
+        return NULL;
+    return service_result_verdict();
+}
+
 void
 node_print_json(const node_outcome *o, uint32_t rank)
 {
@@ -59,7 +71,9 @@ node_print_json(const node_outcome *o, uint32_t rank)
     }
     json_object_set_new(object, "bytes_sent", json_integer((json_int_t)r->statistics->bytes_sent));
     json_object_set_new(object, "whole_run", json_boolean(!o->is_incomplete));
-    json_object_set_new(object, "verdict", run_verdict_json(&verdict, o->failed));
+    json_object_set_new(object, "verdict",
+                        o->earlier_verdict != NULL ? json_incref(o->earlier_verdict)
+                                                   : run_verdict_json(&verdict, o->failed));
     site_shares_add_json(&o->shares, object);
     site_work_add_json(site_work_of(r), object);
     site_waits_add_json(r->statistics->waiting, object);
@@ -80,28 +94,55 @@ print_period(const p2p_report *last)
                       "not totals for the whole run: time and traffic are counted from when this process joined");
 }
 
+static const char *
+text_at(const json_t *verdict, const char *key)
+{
+    const char *text = json_string_value(json_object_get(verdict, key));
+
+    return text != NULL ? text : "";
+}
+
+static p2p_outcome
+outcome_of(const p2p_verdict_record *verdict, const json_t *earlier)
+{
+    for (p2p_outcome outcome = P2P_CONVERGED; outcome < P2P_NOT_CONVERGED; outcome++)
+        if (strcmp(text_at(earlier, "outcome"), p2p_outcome_name(outcome)) == 0)
+            return outcome;
+    return verdict->outcome;
+}
+
+static void
+print_verdict(const node_outcome *o, const p2p_verdict_record *verdict)
+{
+    const bool is_certified = verdict->outcome == P2P_CONVERGED && verdict->measure < P2P_MEASURE_RESIDUAL;
+
+    summary_print_bound(verdict, p2p_node_end(o->node));
+    /* The usual text recommends another tolerance, which would not help a node that has left or never started. */
+    if (p2p_node_end(o->node) == P2P_END_LEFT && p2p_verdict_lacks_check(verdict))
+        summary_field("Verdict", "%s: this node left before the end of the run", p2p_outcome_name(verdict->outcome));
+    else if (o->x.data == NULL && o->published == NULL)
+        summary_field("Verdict", "%s: this node has no result, because it ended before its first round",
+                      p2p_outcome_name(verdict->outcome));
+    else if (!is_certified || swarm_has_seats(o->swarm))
+        summary_print_verdict(verdict);
+    summary_print_restart(verdict);
+}
+
 /* A node knows the global objective only from a convergence check. */
 static void
 print_quality(const node_outcome *o, const p2p_verdict_record *verdict)
 {
     const p2p_report *r = o->last;
-    const bool is_certified = verdict->outcome == P2P_CONVERGED && verdict->measure < P2P_MEASURE_RESIDUAL;
 
     if (!isnan(r->objective))
         summary_field("Objective", "%.3g on the data of %zu node%s", r->objective, r->included,
                       r->included == 1 ? "" : "s");
     else if (!isnan(r->statistics->local_objective))
         summary_field("Objective", "%.3g on this node's data only", r->statistics->local_objective);
-    summary_print_bound(verdict, p2p_node_end(o->node));
-    /* The usual text recommends another tolerance, which would not help a node that has left or never started. */
-    if (p2p_node_end(o->node) == P2P_END_LEFT && p2p_verdict_lacks_check(verdict))
-        summary_field("Verdict", "%s: this node left before the end of the run", p2p_outcome_name(verdict->outcome));
-    else if (o->x.data == NULL)
-        summary_field("Verdict", "%s: this node has no result, because it ended before its first round",
-                      p2p_outcome_name(verdict->outcome));
-    else if (!is_certified || swarm_has_seats(o->swarm))
-        summary_print_verdict(verdict);
-    summary_print_restart(verdict);
+    if (o->earlier_verdict != NULL)
+        summary_field("Verdict", "%s", text_at(o->earlier_verdict, "message"));
+    else
+        print_verdict(o, verdict);
     if (p2p_report_has_scores(r))
         summary_print_scores(r->statistics->accuracy, r->statistics->validation_loss,
                              r->statistics->validation_accuracy);
@@ -139,7 +180,7 @@ node_print_summary(const node_outcome *o, bool has_failed)
                                       .dim = r->x.dim,
                                       .parameters = r->parameters,
                                       .end = has_failed ? P2P_END_FAILED : p2p_node_end(o->node),
-                                      .outcome = verdict.outcome,
+                                      .outcome = outcome_of(&verdict, o->earlier_verdict),
                                       .rounds = r->round,
                                       .seconds = r->statistics->seconds });
     if (p2p_node_solver_notice(o->node, &notice))
@@ -164,13 +205,17 @@ json_t *
 node_public_summary(p2p_node *node, const p2p_report *last, const published_model *published)
 {
     const p2p_verdict_record verdict = verdict_of(node, published);
+    json_t *earlier = node_earlier_verdict(node, published);
 
     summary_capture_begin();
     summary_print_status(&(summary_run){ .end = p2p_node_end(node),
-                                         .outcome = verdict.outcome,
+                                         .outcome = outcome_of(&verdict, earlier),
                                          .rounds = last->round,
                                          .seconds = last->statistics->seconds });
-    if (p2p_node_end(node) != P2P_END_FAILED)
+    if (earlier != NULL)
+        summary_field("Verdict", "%s", text_at(earlier, "message"));
+    else if (p2p_node_end(node) != P2P_END_FAILED)
         summary_print_verdict(&verdict);
+    json_decref(earlier);
     return summary_capture_end();
 }
