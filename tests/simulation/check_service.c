@@ -383,14 +383,21 @@ END_TEST
 
 /* Validates new data while the node runs, as a reload does. The site's next node, its successor, gets these rows. */
 static p2p_status
-try_table(size_t rank, const site_table *table)
+try_file(size_t rank)
 {
     const p2p_node_config config = { .size = sizeof config, .swarm = sites.sites[rank].swarm, .rank = rank };
+
+    p2p_data_destroy(&sites.sites[rank].tested);
+    return p2p_node_check_successor(sites.cluster.node[rank], &config, NULL, &sites.sites[rank].tested);
+}
+
+static p2p_status
+try_table(size_t rank, const site_table *table)
+{
     char path[SERVICE_PATH];
 
     ck_ok(table_write(table, service_table_path(&sites, rank, path)));
-    p2p_data_destroy(&sites.sites[rank].tested);
-    return p2p_node_check_successor(sites.cluster.node[rank], &config, NULL, &sites.sites[rank].tested);
+    return try_file(rank);
 }
 
 static void
@@ -537,6 +544,65 @@ START_TEST(a_confirmed_change_becomes_the_reference)
         ck_ok(service_configure(&sites, 1, step == 0 ? ",differs=age" : ""));
         start_all();
     }
+}
+END_TEST
+
+/* The next file lacks the rows from `first` to before `end` of 200. */
+static const struct {
+    size_t first, end;
+    bool ends_in_line, is_cut;
+} shorter_files[] = {
+    { 199, 200, true, true },   /* the export has stopped in its last line */
+    { 57, 200, true, true },    /* or much earlier */
+    { 150, 200, false, true },  /* or at the end of a line */
+    { 0, 100, true, true },     /* a sliding window whose export has stopped */
+    { 0, 160, false, true },    /* too few rows remain */
+    { 0, 100, false, false },   /* a sliding window */
+    { 0, 20, true, false },     /* one that a logger is writing */
+    { 40, 140, false, false },  /* a deletion in the middle */
+    { 170, 200, false, false }, /* and one at the end */
+    { 200, 200, true, false },  /* a logger has begun a new line */
+};
+
+START_TEST(a_cut_is_told_from_a_deletion)
+{
+    const size_t first = shorter_files[_i].first, end = shorter_files[_i].end;
+    char path[SERVICE_PATH];
+
+    found_with_patients();
+    site_table table = sites.sites[1].table;
+
+    memmove(table.a + first, table.a + end, (table.rows - end) * sizeof *table.a);
+    memmove(table.y + first, table.y + end, (table.rows - end) * sizeof *table.y);
+    table.rows -= end - first;
+    ck_ok(table_write(&table, service_table_path(&sites, 1, path)));
+    FILE *file = fopen(path, "a");
+
+    fputs(shorter_files[_i].ends_in_line ? "3.5,1" : "", file);
+    fclose(file);
+    ck_assert_int_eq(try_file(1), shorter_files[_i].is_cut ? P2P_EREFUSED : P2P_OK);
+    ck_assert(!shorter_files[_i].is_cut || strstr(p2p_last_error(), "may be cut off") != NULL);
+}
+END_TEST
+
+/* The file of the first start is the beginning of the later ones, and less than a quarter of the last. */
+START_TEST(an_earlier_version_is_no_cut)
+{
+    prepare_strict(3, with_seats);
+    for (size_t rank = 0; rank < 3; rank++)
+        draw_patients(&sites.sites[rank].table, 0, 50, 3);
+    start_all();
+    site_table *table = &sites.sites[1].table;
+
+    for (size_t rows = 150; rows <= 250; rows += 100) {
+        draw_patients(table, table->rows, rows, 3);
+        restart(SITE_1);
+        ck_ok(service_reach_optimum(&sites, SOON));
+    }
+    table->rows = 51;
+    ck_assert_int_eq(try_table(1, table), P2P_EREFUSED);
+    table->rows = 50;
+    ck_ok(try_table(1, table));
 }
 END_TEST
 
@@ -1327,6 +1393,8 @@ main(void)
     tcase_add_loop_test(tc, real_drift_is_accepted, 0, 4);
     tcase_add_test(tc, a_file_may_cover_only_the_latest_period);
     tcase_add_test(tc, a_confirmed_change_becomes_the_reference);
+    tcase_add_loop_test(tc, a_cut_is_told_from_a_deletion, 0, COUNT(shorter_files));
+    tcase_add_test(tc, an_earlier_version_is_no_cut);
     tcase_add_test(tc, tested_rows_follow_a_new_pooling);
     tcase_add_loop_test(tc, a_founding_waits_for_a_corrected_table, 0, 12);
     tcase_add_loop_test(tc, a_founding_waits_for_a_corrected_label, 0, 3 * COUNT(wrong_labels));

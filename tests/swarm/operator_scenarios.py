@@ -349,6 +349,126 @@ def late_stopping():
     assert node.wait(PATIENCE) == (1 if "lacks node 2" in log_of(0) else 0)
 
 
+# ---- broken files and absent sites
+
+
+def cut_file():
+    service = Service()
+    service.start()
+    Path("1.csv").write_text(Path("1.csv").read_text()[:-200])
+    service.nodes[1].send_signal(signal.SIGHUP)
+    until(lambda: re.search("reload failed|reloading", log_of(1)))
+    assert "only the first 57 rows in place of 60, and a last line without a line end" in log_of(1)
+    service.tables[1] = service.tables[1][20:]
+    service.reload(1)
+    service.tables[0] = np.vstack([service.tables[0], service.draw(5)])
+    service.reload(0)
+    assert "100 rows in total, 40 at this site" in log_of(1) and "105 rows in total, 65 at this site" in log_of(0)
+
+
+def leaving_site():
+    configure("--nodes 3 --rounds unlimited --data sample:heart --return-timeout 1s")
+    nodes = [start(rank, "") for rank in range(3)]
+    until(lambda: all(read(f"m{rank}/model.json") for rank in range(3)))
+    nodes[2].kill()
+    until(lambda: read("m0/model.json")["verdict"]["missing"] == 1)
+    nodes[0].terminate()
+    assert nodes[0].wait(PATIENCE) == 0
+
+
+class RobustService(Service):
+    def __init__(self):
+        self.random = np.random.default_rng(0)
+        self.tables, self.nodes = [self.draw(300) for _ in range(4)], [None] * 4
+        self.save(0)
+        configure("0.csv --label y --nodes 4 --max-byzantine 1 --rounds unlimited")
+
+    def start(self):
+        for rank in range(4):
+            self.save(rank), self.restart(rank)
+        until(lambda: all("new model" in log_of(rank) and read(f"m{rank}/model.json") for rank in range(4)))
+
+    def restart(self, rank, options=""):
+        if self.nodes[rank] is not None:
+            self.nodes[rank].kill(), self.nodes[rank].wait()
+        words = f"csv:{options}{rank}.csv --allow-disclosure --control c{rank} --metrics-listen 127.0.0.1:0"
+        self.nodes[rank] = start(rank, words)
+        return self.nodes[rank]
+
+    def first_news(self, rank):
+        return until(
+            lambda: re.search("new model|no certified model|confirm a real change|reload failed", log_of(rank))
+        )[0]
+
+
+def robust_restart():
+    service = RobustService()
+    service.start()
+    good, model = service.tables[1], read("m1/model.json")
+    for table, reason in (good * [12, 1, 1], "other units"), (good[:100], "cut off"):
+        service.tables[1] = table
+        service.save(1)
+        node = service.restart(1)
+        assert service.first_news(1) == "confirm a real change" and reason in log_of(1)
+        assert node.wait(PATIENCE) != 0 and read("m1/model.json") == model
+    service.restart(1, "differs=y:")
+    assert service.first_news(1) == "new model"
+    service.restart(1)
+    assert service.first_news(1) == "new model"
+    # Without its state, only the other sites can refuse the file. It must not become the reference for its correction.
+    service.tables[1] = good * [12, 1, 1]
+    service.save(1), os.remove("s/node-1.state")
+    node = service.restart(1)
+    assert service.first_news(1) == "no certified model"
+    service.tables[1] = good
+    service.save(1), node.send_signal(signal.SIGHUP)
+    assert until(lambda: re.search("reload failed|new model", log_of(1)))[0] == "new model"
+
+
+def robust_troubles():
+    def signs():
+        metrics = dict(line.split() for line in service.metrics(0).splitlines() if not line.startswith("#"))
+        return int(metrics["p2popt_left_out_sites"]), min(int(metrics["p2popt_failed_fits"]), 1)
+
+    service = RobustService()
+    honest = [table.copy() for table in service.tables]
+    service.tables[3][:, 2] += 3 * service.tables[3][:, 0] ** 3
+    service.start()
+    model = read("m0/model.json")
+    assert [site["contributed"] for site in model["sites"]] == [True, True, True, False]
+    assert any("excludes site 3" in warning for warning in model["warnings"])
+    assert signs() == (1, 0) and re.search("node 3 is (excluded|omitted) from the latest model", p2popt("status c0"))
+    # With the opposite labels at two sites, no model is better than a constant.
+    for rank in 1, 2:
+        service.tables[rank][:, 2] *= -1
+        service.save(rank), service.restart(rank, "differs=y/a/b:")
+    until(lambda: "no certified model" in log_of(0))
+    remote = p2popt("status --swarm s/swarm.yaml --key s/node-1.cert_secret " + endpoint_of(0))
+    assert signs() == (1, 1) and "gave no certified model" in remote and "\nreason:" not in remote
+    assert "\nreason: " in p2popt("status c0") and read("m0/model.json") == model
+    service.tables = honest
+    for rank in 1, 2, 3:
+        service.save(rank), service.restart(rank, "differs=y/a/b:")
+    until(lambda: signs() == (0, 0))
+
+
+def stop_while_waiting():
+    """Site 0 has published the model, site 1 has reloaded since, and site 2 is a new process."""
+    service = RobustService()
+    service.start()
+    models = [read(f"m{rank}/model.json") for rank in range(3)]
+    service.nodes[3].kill()
+    service.nodes[1].send_signal(signal.SIGHUP)
+    service.restart(2)
+    until(lambda: all("waiting for node 3" in log_of(rank).rpartition("new model")[2] for rank in range(3)))
+    p2popt("stop c0 c1 c2")
+    for rank, model in enumerate(models):
+        assert service.nodes[rank].wait(PATIENCE) == 0 and read(f"m{rank}/model.json") == model
+        summary = " ".join(log_of(rank).partition("\nStatus")[2].split())
+        assert model["verdict"]["message"] in summary and f"m{rank}: model.json" in summary, summary
+        assert not re.search("not converged|no result", summary), summary
+
+
 if __name__ == "__main__":
     try:
         globals()[sys.argv[1]]()
