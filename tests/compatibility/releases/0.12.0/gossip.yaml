@@ -11,11 +11,11 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "5AkD@easHpuFv>lT=}#]StArVU+ndTwL0S)MvffT"
-    signing-key: "<22:bcm3#&f4mV<N:w1(FHAU#WzC$OB0FV}.5>k?"
+    key: "6$&jTQUBi[kwd11=5PtU8L.>.Cb:GZVQC+uwZN[t"
+    signing-key: "Cv3Aqqer^nVTPwx2K@v.v$#W%.$a*2DE&LZPa:50"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "9dr?P]ln@f7W*!aw}-m^o&ZA=7hbQF??L6=nz:Q+"
-    signing-key: "}Pyhdu}CB3dvkU!>f6ZH>CLCqB2/M[lTa=T6pHFG"
+    key: "hx>oeOTRX+/VvoPd6$ooDhl>e8)P@O9VZIgdxyS3"
+    signing-key: "BEVB%(AFuR0)zq}F+taNr:$utS/6.=9.qqw)?&a5"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "<gecBkT?oJa9AbC*M7IqnCm9-(RFGXN:7lt(MsOE"
-    signing-key: "zI1(%Ugzj*OK6n0m9lP%rz8$Afiwg/0>[QFdsULX"
+    key: "?2W92m4OP]Css7)i?[c.9U(l?>qw5}WAbE!s0n[I"
+    signing-key: "wBuN*tE1dtCcp/0Uf<^3)GRsoDQKO]v)(?R:wr*U"

@@ -13,8 +13,8 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "FBkb*z<%9HVMzL3jVpJKzsCNMh8%bI=*qzfLWMTg"
-    signing-key: "OxNx-[a7MgT8+<0XS}?q^+t[Y:VK&A>5&md+e7N@"
+    key: "G{c}3F5FNHtFA&VB43=J:8M6m0u5MCF>yR*]2+=u"
+    signing-key: "yid^OQH{[m+b%k6Cg%aJ^+oWmOIQW9Wt9#xGiO3J"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "/X[}wQUqIibhyNQN-?I%gp[-<>$uwY8M2!@T.*l-"
-    signing-key: "*izIC6f4ARE4diG=.xz]6?Cj)ugFMc^MsH%U<KMS"
+    key: "duT4]DyOO@apJy9AOhk:0$rNOY@wmdne)QZ/Sn-#"
+    signing-key: "/+4T!DbTmI=q7aVF}a9rXh1/IPJwG/k?arZe5zP/"

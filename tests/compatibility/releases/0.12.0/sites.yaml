@@ -19,11 +19,11 @@ columns: |2
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "ze}i?O^K=S=P?dn7c.3z>G0AYpwgA8/O>cm-2#B3"
-    signing-key: "TC$3vGVq/:CuIORHQbSb1uW.ISKMQ[y+(wRQV-*K"
+    key: "5?P^lt[2>yl7P4P@047$53m)G)?)0>phZ@@h*%y)"
+    signing-key: "LOR*Jr{fVeJYX5F1(Or!:Ihbd3HIcd4Z6M53=^<*"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "uF=V<qV=42QFJP(+AX6z8t(tDIyv<l[Y&6RzNUDY"
-    signing-key: "]CkA5YT#pls/93#g%BkHlhaL$tHonpT{W]9[A{<Q"
+    key: "+{.U2S3D{XyI#{Qzd4(*Fb4B9Y>$WYkHUQiW6)Q{"
+    signing-key: "p-G1P1d/i#QmKUm:/@K3MDJD)3q[+K3X!QbEmHiP"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "7Tc!6Dt}gU^A+lbO+S>v+-l.k>:1zWx{dGn&M2ne"
-    signing-key: "az^H@^xssFgKEl7D9qT6Yv)s5SKDlhvXGCqmMfgc"
+    key: "U0uE7!*Kuae*DI%rM6{2*$W$fx0/U^7.xKFCil<N"
+    signing-key: "(!ceq&^bEM6ll]#t=X8UeC71Awfk>U&bjy>)OK3R"

@@ -9,7 +9,7 @@ shard: "own"
 rounds: unlimited
 connect-timeout: 14 d
 max-nodes: 3
-admission-key: "(}p)n]$z/7MSI2oiXt=}3fHIr+MFx6(3A.XpCK@d 0b219283911f907e7b9180ca"
+admission-key: "Xfb=y:}!j+}$o1J/RPxGGm(+LK2rw1:#&iDoL{[v 631da33f23e7a8232a5d2400"
 
 # The columns that each site's data set must contain.
 columns: |2
@@ -23,9 +23,9 @@ columns: |2
 nodes:
   - name: "a"
     endpoint: "tcp://127.253.0.1:5600"
-    key: "<b.tbe*21{?9HN0LJnk6-:9.49kD}AVvyJvbo{t6"
-    signing-key: "(}p)n]$z/7MSI2oiXt=}3fHIr+MFx6(3A.XpCK@d"
+    key: "]4n@8ys]4mAedRE8Q!.Ixl]oewgMMrWwm4HV)Nni"
+    signing-key: "Xfb=y:}!j+}$o1J/RPxGGm(+LK2rw1:#&iDoL{[v"
   - name: "b"
     endpoint: "tcp://127.253.0.1:5601"
-    key: "t%C]6J##@C(17l/z{S8cM3HD&*5xtfX!&+C&!G6P"
-    signing-key: "S@KrbjrpHvpmjtk)enw}(7)<&qm0!xN.9E.SsY!}"
+    key: "YOP[Q!MqJJXvtaHO+kkgIbXUt-)i49Ov6b:d!.Rl"
+    signing-key: "6Q<fcld>gW5F8jh?<pAyTIes:4OYT86cf5kvZ%O^"

@@ -9,7 +9,7 @@ shard: "own"
 rounds: unlimited
 connect-timeout: 14 d
 max-nodes: 3
-admission-key: "(}p)n]$z/7MSI2oiXt=}3fHIr+MFx6(3A.XpCK@d 0b219283911f907e7b9180ca"
+admission-key: "Xfb=y:}!j+}$o1J/RPxGGm(+LK2rw1:#&iDoL{[v 631da33f23e7a8232a5d2400"
 
 # The columns that each site's data set must contain.
 columns: |2
@@ -23,13 +23,13 @@ columns: |2
 nodes:
   - name: "a"
     endpoint: "tcp://127.253.0.1:5600"
-    key: "<b.tbe*21{?9HN0LJnk6-:9.49kD}AVvyJvbo{t6"
-    signing-key: "(}p)n]$z/7MSI2oiXt=}3fHIr+MFx6(3A.XpCK@d"
+    key: "]4n@8ys]4mAedRE8Q!.Ixl]oewgMMrWwm4HV)Nni"
+    signing-key: "Xfb=y:}!j+}$o1J/RPxGGm(+LK2rw1:#&iDoL{[v"
   - name: "b"
     endpoint: "tcp://127.253.0.1:5601"
-    key: "t%C]6J##@C(17l/z{S8cM3HD&*5xtfX!&+C&!G6P"
-    signing-key: "S@KrbjrpHvpmjtk)enw}(7)<&qm0!xN.9E.SsY!}"
+    key: "YOP[Q!MqJJXvtaHO+kkgIbXUt-)i49Ov6b:d!.Rl"
+    signing-key: "6Q<fcld>gW5F8jh?<pAyTIes:4OYT86cf5kvZ%O^"
 
 # The signed peer records that filled or emptied seats. See p2popt-membership(7).
 cards: |
-  8ead8beb8ecd851a831ebb3b265f0f7a8bf3f48d83115952679a4d09a7c540eda79e4293201e53fa5aee68a85836baa4d2043942f18985d13731684223097e0f 2 1 Ft.6Wz*WTE(#TiS(O.r9t36Cddt%h2:{3]-C3}Tm 290ofbVp}Jl/{-1T94xj>O[dy:$4?8D3F>Z=v?pM tcp://127.253.0.1:5602 c
+  3d328fbbcc215b8906d32a9c7af792adaa438eab04be32f4d82ac649e97b312c258245b5b6a7e0dde4cd7b2c869a47c1b01c346aed9edee9e230934d8f874b00 2 1 }w*6kIBEo3j&EClm!VLGn{0>b!w^Z*B]rfiQJo]N wWdqk^vs-ZX09W{JXTElil3TF:Jub:&(5j5<O5[w tcp://127.253.0.1:5602 c
