@@ -131,6 +131,23 @@ skip_to(size_t sender, uint32_t round)
 
 /* ---- restarts */
 
+/* A site returns with other rows at each phase of a check. on_model compares each model with the rows that it lists. */
+START_TEST(a_model_lists_the_rows_that_it_fits)
+{
+    static const char *const ring[] = { "topology", "ring", NULL };
+
+    found(4, ring);
+    sites.compares_rows = true;
+    for (int k = 0; k < 40; k++) {
+        ck_ok(service_run(&sites, 0.25 * k));
+        p2p_node_leave(sites.cluster.node[1], P2P_LEAVE_TO_REJOIN);
+        cluster_exit(&sites.cluster, 1);
+        change_table(1);
+        ck_ok(service_reach_optimum(&sites, SOON));
+    }
+}
+END_TEST
+
 /*
  * A month has about 2.6 million seconds. The swarm skips to that round, and is then split. One half (`young`, a bit
  * mask) restarts with changed data. After the merge, all must reach the new optimum.
@@ -1371,6 +1388,7 @@ main(void)
     TCase *tc = tcase_create("service");
 
     tcase_add_checked_fixture(tc, NULL, close_service);
+    tcase_add_test(tc, a_model_lists_the_rows_that_it_fits);
     tcase_add_loop_test(tc, parts_merge_although_they_are_a_month_apart, 0, 2);
     tcase_add_loop_test(tc, a_service_follows_a_table_under_steady_churn, 0, 4);
     tcase_add_test(tc, a_start_waits_for_a_late_site_but_for_no_edge);

@@ -4,7 +4,7 @@
 #include "core/sim/sim_run.h"
 #include "core/swarm/seats.h"
 
-#include <p2popt/internal/swarm_details.h>
+#include <p2popt/internal/all.h>
 #include <p2popt/unstable/invitation.h>
 #include <stdio.h>
 #include <string.h>
@@ -20,6 +20,14 @@ is_optimum(const site_table *const *tables, size_t count, const double *x)
     return tables_value(tables, count, x) - tables_minimum(tables, count) < exact;
 }
 
+static bool
+lists_rows_of(const service_site *s, size_t rank, const site_table *table)
+{
+    const p2p_node *node = s->service->cluster.node[s - s->service->sites];
+
+    return p2p_data_schema(p2p_node_data(node))->site_rows[rank] == table->rows;
+}
+
 /* Try the recent tables of the members from `rank` on. The site that publishes must have used its present one. */
 static bool
 fits_some_tables(const service_site *s, unsigned members, size_t rank, const site_table **tables, size_t count)
@@ -32,6 +40,8 @@ fits_some_tables(const service_site *s, unsigned members, size_t rank, const sit
 
     for (size_t k = 0; k < (other == s ? 1 : TABLES_KEPT) && other->read[k].rows > 0; k++) {
         tables[count] = &other->read[k];
+        if (s->service->compares_rows && !lists_rows_of(s, rank, tables[count]))
+            continue;
         if (fits_some_tables(s, members, rank + 1, tables, count + 1))
             return true;
     }

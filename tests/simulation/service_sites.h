@@ -41,6 +41,7 @@ struct service {
     bool allows_missing;
     bool tests_reloads; /* false: the sites confirm all differences, because table_draw gives unrelated tables */
     bool skips_solver;  /* a site reads more than TABLES_KEPT tables during a check */
+    bool compares_rows; /* with those that a model lists. A count does not pass a site that is absent */
     size_t restarts;    /* within a process */
     size_t quarantines;
     size_t unwanted;  /* a seat that node 0 empties in its next on_model; 0: none */

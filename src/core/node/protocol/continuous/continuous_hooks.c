@@ -21,8 +21,10 @@ p2pi_continuous_hooks_after_hop(p2pi_machine *self)
 {
     if (!self->node.values->is_continuous)
         return true;
-    if (p2pi_link_state_renew_tree(self->link_state) && p2pi_provider_follow(self->provider))
+    if (p2pi_link_state_renew_tree(self->link_state) && p2pi_provider_follow(self->provider)) {
         p2pi_edge_events_update_weights(self);
+        self->rows_stable_from = self->node.round + 1;
+    }
     if (self->periodic_checks != NULL)
         p2pi_recording_check(self);
     if (p2pi_continuous_detect_stall(self))
