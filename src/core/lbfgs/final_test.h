@@ -10,7 +10,8 @@
  *
  *     |x_k - x*_k| <= sqrt(M_kk g'M g)
  *
- * A larger problem measures its diagonal (diagonal_sketch.h), and needs a small residual in these scales.
+ * A larger problem measures its diagonal (diagonal_sketch.h), and needs a small residual in these scales. It has
+ * passed displacement_test.h before.
  *
  * The verdict must be the same at all nodes, so the rules of shared_model.h apply to everything but the probes.
  */

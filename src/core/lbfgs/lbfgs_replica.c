@@ -36,7 +36,7 @@ p2pi_replica_init(p2pi_lbfgs_replica *self, const p2pi_replica_config *config, p
     p2pi_trip_terms_init(&self->sums, rank, columns, p2pi_final_test_triangle(&self->test), memory);
     p2pi_local_terms_init(&self->local, config->problem, &self->test, &self->sums, memory);
     p2pi_trip_code_init(&self->code, &self->model, &self->sums, memory);
-    p2pi_lbfgs_verdict_init(&self->verdict, config->problem, &self->test, config->tolerance, memory);
+    p2pi_lbfgs_verdict_init(&self->verdict, config->problem, &self->model, &self->test, config->tolerance, memory);
     if (memory->has_failed)
         return P2P_ENOMEM;
     p2pi_model_place(&self->model, config->start);

@@ -47,14 +47,15 @@ static const double FALL_MIN = 1e-3;
 static const double MU_SHARE = 0.9;
 
 void
-p2pi_lbfgs_verdict_init(p2pi_lbfgs_verdict *self, p2p_problem *problem, p2pi_final_test *test, double tolerance,
-                        p2pi_lbfgs_memory *memory)
+p2pi_lbfgs_verdict_init(p2pi_lbfgs_verdict *self, p2p_problem *problem, p2pi_shared_model *model,
+                        p2pi_final_test *test, double tolerance, p2pi_lbfgs_memory *memory)
 {
     const size_t bytes = memory->dim * p2p_dtype_size(problem->type);
 
-    *self = (p2pi_lbfgs_verdict){ .problem = problem, .model = test->model, .test = test, .tolerance = tolerance };
+    *self = (p2pi_lbfgs_verdict){ .problem = problem, .model = model, .test = test, .tolerance = tolerance };
     self->progress = p2pi_lbfgs_bytes(memory, "progress", sizeof *self->progress);
     self->work = p2pi_lbfgs_vectors(memory, NULL, 1);
+    p2pi_displacement_test_init(&self->displacement, model, memory);
     for (size_t i = 0; p2pi_problem_is_built_in(problem) && i < sizeof self->typed / sizeof *self->typed; i++)
         self->typed[i] = (p2p_vec){ p2pi_lbfgs_bytes(memory, NULL, bytes), memory->dim, problem->type };
 }
@@ -63,6 +64,7 @@ void
 p2pi_lbfgs_verdict_restart(p2pi_lbfgs_verdict *self)
 {
     *self->progress = (p2pi_verdict_progress){ 0 };
+    p2pi_displacement_test_abandon(&self->displacement);
     self->result = (p2pi_lbfgs_result){ .measure = P2P_MEASURE_NONE };
 }
 
@@ -239,24 +241,27 @@ apply_test(p2pi_lbfgs_verdict *self, gradient_errors e)
 /* ---- progress */
 
 /* A start near b may be a warm start, which must not make the goal harder, or the sign of an offset (spans.h). */
+static double
+reference_size(const p2pi_shared_model *model)
+{
+    return fmin(p2pi_inverse_step_norm(&model->inverse, model->b), model->head->size / P2PI_NARROW_SPAN);
+}
+
 double
 p2pi_lbfgs_verdict_aim(const p2pi_lbfgs_verdict *self)
 {
-    const p2pi_shared_model *model = self->model;
-    const double point = p2pi_inverse_step_norm(&model->inverse, model->b);
-
-    return ERROR_SHARE * sqrt(epsilon_of(self)) * fmin(point, model->head->size / P2PI_NARROW_SPAN);
+    return ERROR_SHARE * sqrt(epsilon_of(self)) * reference_size(self->model);
 }
 
-/* Returns true if the estimated error meets the aim, or a given tolerance. That of a bound says nothing about x. */
-static bool
-has_settled(const p2pi_lbfgs_verdict *self)
+/* Returns the aim, or what a given tolerance allows instead. That of a bound says nothing about x. */
+static double
+settled_error(const p2pi_lbfgs_verdict *self)
 {
     const bool has_tolerance = may_test(self) && self->tolerance > 0;
     const double factor =
         has_tolerance ? TOLERANCE_SHARE * self->tolerance / (ERROR_SHARE * sqrt(epsilon_of(self))) : 1;
 
-    return self->model->head->error <= factor * p2pi_lbfgs_verdict_aim(self);
+    return factor * p2pi_lbfgs_verdict_aim(self);
 }
 
 /* `gradients` is the mean length of those of the nodes. */
@@ -300,6 +305,21 @@ is_lopsided(const p2pi_shared_model *model)
     return tiny > others;
 }
 
+/* The gain rises with a displacement, which is no sign of noise. */
+static void
+begin_tests(p2pi_lbfgs_verdict *self, size_t nodes)
+{
+    const double error = fmax(self->model->head->error, settled_error(self));
+    p2pi_verdict_progress *p = self->progress;
+
+    if (p->is_lopsided || !p2pi_final_test_prepare(self->test))
+        p->is_exhausted = true;
+    else if (p2pi_displacement_test_begin(&self->displacement, error, reference_size(self->model), nodes))
+        p->least_gain = 0;
+    else
+        p->wants_test = true;
+}
+
 /* Judge a new b. The final test begins when the estimated error is small, or rounding has ended the progress. */
 static void
 judge_point(p2pi_lbfgs_verdict *self, const p2pi_trip_numbers *sums, double nodes)
@@ -316,7 +336,7 @@ judge_point(p2pi_lbfgs_verdict *self, const p2pi_trip_numbers *sums, double node
         p->failures >= FAILURES_MAX && (h->gain == 0 || h->error <= sqrt(epsilon_of(self)) / ERROR_SHARE * h->size);
 
     move_anchor(self, sums->size / nodes);
-    p->settled = has_settled(self) ? p->settled + 1 : 0;
+    p->settled = h->error <= settled_error(self) ? p->settled + 1 : 0;
     p->seems_zero = point + h->error <= ERROR_SHARE * sqrt(epsilon_of(self)) * h->size;
     p->is_lopsided = self->test->curvatures.dim > 0 && !p->seems_zero && is_lopsided(self->model);
     p->is_exhausted |= is_noise || (p->seems_zero && !p2pi_problem_is_built_in(self->problem));
@@ -326,10 +346,11 @@ judge_point(p2pi_lbfgs_verdict *self, const p2pi_trip_numbers *sums, double node
         p->is_exhausted = is_floor || (p->lacks_bound && p->settled >= 2);
     else if (p->tested > 0)
         apply_test(self, errors);
-    else if (is_floor || p->settled > 0) {
-        p->wants_test = !p->is_lopsided && p2pi_final_test_prepare(self->test);
-        p->is_exhausted = !p->wants_test;
-    }
+    else if (p2pi_displacement_test_is_away(&self->displacement)) {
+        p->wants_test = p2pi_displacement_test_take(&self->displacement);
+        p->is_exhausted = !p->wants_test && (is_floor || p->settled > 0);
+    } else if (is_floor || p->settled > 0)
+        begin_tests(self, (size_t)nodes);
 }
 
 /* Only the checks can confirm a witness, and restart from it. */
@@ -408,7 +429,9 @@ p2pi_lbfgs_verdict_plans(const p2pi_lbfgs_verdict *self, p2pi_trip_plan *out)
         out->kind = self->test->dim > 0 ? P2PI_TRIP_MATRIX : P2PI_TRIP_DIAGONAL;
     else if (expects_certificate(self))
         out->kind = P2PI_TRIP_EVIDENCE;
-    return out->kind != P2PI_TRIP_PLAIN || p->tested > 0 || p->is_exhausted;
+    /* The error after a displacement would pass for slow progress, and buy a measurement. */
+    return out->kind != P2PI_TRIP_PLAIN || p->tested > 0 || p->is_exhausted ||
+           p2pi_displacement_test_is_away(&self->displacement);
 }
 
 /* ---- the hand-over */
@@ -453,7 +476,8 @@ p2pi_lbfgs_verdict_start_of_checks(const p2pi_lbfgs_verdict *self)
     if (may_be_ray || refutes_mu || p->has_missed_axis || p->is_lopsided)
         return p2p_view_of(self->model->start);
     if (!p->seems_zero)
-        return p2p_view_of(self->model->b);
+        return p2p_view_of(p2pi_displacement_test_is_away(&self->displacement) ? self->displacement.anchor
+                                                                               : self->model->b);
     for (size_t k = 0; k < self->work.dim; k++) {
         const p2pi_limits l = p2pi_limits_of(self->problem, k);
 

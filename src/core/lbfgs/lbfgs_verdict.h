@@ -9,6 +9,7 @@
 #ifndef P2PI_LBFGS_VERDICT_H
 #define P2PI_LBFGS_VERDICT_H
 
+#include "core/lbfgs/displacement_test.h"
 #include "core/lbfgs/final_test.h"
 
 #include <p2popt/verdict.h>
@@ -45,14 +46,15 @@ typedef struct {
     p2p_problem *problem;
     const p2pi_shared_model *model;
     p2pi_final_test *test;
+    p2pi_displacement_test displacement;
     double tolerance; /* NaN: auto; 0: the run never ends with a verdict */
     p2pi_verdict_progress *progress;
     p2pi_lbfgs_result result; /* not in checkpoints, because the data may change before they are loaded */
     p2p_vec work, typed[3];   /* scratch, the latter in the type of the problem */
 } p2pi_lbfgs_verdict;
 
-void p2pi_lbfgs_verdict_init(p2pi_lbfgs_verdict *self, p2p_problem *problem, p2pi_final_test *test, double tolerance,
-                             p2pi_lbfgs_memory *memory);
+void p2pi_lbfgs_verdict_init(p2pi_lbfgs_verdict *self, p2p_problem *problem, p2pi_shared_model *model,
+                             p2pi_final_test *test, double tolerance, p2pi_lbfgs_memory *memory);
 void p2pi_lbfgs_verdict_restart(p2pi_lbfgs_verdict *self);
 /** Look at the sums of all nodes before the model takes them. */
 void p2pi_lbfgs_verdict_before(p2pi_lbfgs_verdict *self, p2pi_trip_plan plan, const p2pi_trip_terms *sums,

@@ -1,5 +1,6 @@
 libinternal_la_SOURCES += \
 	%D%/diagonal_sketch.c %D%/diagonal_sketch.h \
+	%D%/displacement_test.c %D%/displacement_test.h \
 	%D%/final_test.c %D%/final_test.h \
 	%D%/lbfgs_memory.h \
 	%D%/lbfgs_replica.c %D%/lbfgs_replica.h \

@@ -49,6 +49,8 @@ trips_left(const p2pi_rate_monitor *self, double error, double goal)
 void
 p2pi_rate_monitor_trip(p2pi_rate_monitor *self, const p2pi_model_head *model, double goal)
 {
+    if (model->jumps) /* the way back begins above the least gain, and would look like a stall */
+        *self = (p2pi_rate_monitor){ .restarts = self->restarts, .is_slow = self->is_slow };
     self->trips++;
     self->rounds += self->idle_rounds;
     self->idle_rounds = 0;

@@ -69,6 +69,7 @@ void
 p2pi_model_stay(p2pi_shared_model *self)
 {
     self->head->stays = true;
+    self->head->jumps = false;
     p2pi_assign(self->x, self->b);
 }
 
@@ -350,7 +351,7 @@ choose_step(p2pi_shared_model *self, size_t nodes)
         gain = project_step(self, is_blind(self) ? h->radius / length : fmin(h->radius / length, 1), full);
     if (gain > 0 && isinf(h->radius) && !self->inverse.head->has_sketch)
         h->radius = length;
-    h->stays = false;
+    h->stays = h->jumps = false;
     if (!(gain > 0))
         p2pi_model_stay(self);
     h->error = INFINITY;
@@ -360,6 +361,22 @@ choose_step(p2pi_shared_model *self, size_t nodes)
     h->earlier_gain = h->gain;
     h->gain = h->stays ? fmin(fmax(full, 0), h->noise * trace) : gain;
     choose_grid(self, fmin(h->gain, fmax(full, 0)), trace, nodes);
+}
+
+/* The gain is that of the way back, which the grid and the radius must suit. */
+void
+p2pi_model_jump(p2pi_shared_model *self, size_t nodes)
+{
+    p2pi_model_head *h = self->head;
+    const double length = length_of(self, self->step);
+    double largest;
+
+    try_step(self, 1);
+    h->stays = false;
+    h->jumps = true;
+    h->gain = h->steepest * length * length;
+    h->radius = fmax(h->radius, GROWTH * length);
+    choose_grid(self, h->gain, trace_of(self, &largest), nodes);
 }
 
 /* The first step is Newton's with a sketch, and otherwise one of gradient descent. Without a curvature it is a guess. */
@@ -383,7 +400,7 @@ p2pi_model_advance(p2pi_shared_model *self, const p2pi_model_trial *trial)
     p2p_vec_sub(self->step, p2p_view_of(self->x), p2p_view_of(self->b));
     const double length = length_of(self, self->step);
 
-    if (!h->stays) {
+    if (!h->stays && !h->jumps) { /* the pair of a jump would undo it in one step, whatever the curvature */
         const double rise = rise_of(self, trial);
 
         has_pair = !isinf(rise) && learn_pair(self, trial->gradient, length);

@@ -31,6 +31,7 @@ typedef struct {
     double least_secant;         /* the least s'y / s's of the long steps, without the scales */
     p2pi_pairs_head pairs;
     bool stays; /* x = b, because the gradient there must be refined */
+    bool jumps; /* x becomes b even if f rises */
 } p2pi_model_head;
 
 /** Other modules only read it. */
@@ -67,6 +68,8 @@ void p2pi_model_restart(p2pi_shared_model *self);
 bool p2pi_model_advance(p2pi_shared_model *self, const p2pi_model_trial *trial);
 /** Withdraw the step, so that the next trip measures the gradient at b. */
 void p2pi_model_stay(p2pi_shared_model *self);
+/** Replace the step by self->step, which is accepted even if f rises. */
+void p2pi_model_jump(p2pi_shared_model *self, size_t nodes);
 /** Multiply v, whose held entries are 0, by H. */
 void p2pi_model_apply(const p2pi_shared_model *self, p2p_vec v);
 /**

@@ -5,6 +5,7 @@
 #ifndef P2PI_PROBE_DIRECTION_H
 #define P2PI_PROBE_DIRECTION_H
 
+#include <math.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -23,6 +24,13 @@ p2pi_direction_entry(size_t k, size_t number)
     bits = (bits ^ bits >> 30) * 0xBF58476D1CE4E5B9U;
     bits = (bits ^ bits >> 27) * 0x94D049BB133111EBU;
     return (1 - 2 * (int)(bits >> 63)) * (0.5 + (double)(int)(bits >> 32 & 0xFFFFF) / 0x100000);
+}
+
+/** Any axis has about 1 / sqrt(dim) of a random direction. Returns the share that it exceeds 99 times in 100. */
+static inline double
+p2pi_least_component(size_t dim)
+{
+    return 0.01 / sqrt((double)dim);
 }
 
 /** out[k] = length scales[k] p2pi_direction_entry(k, number), for k < n. */
