@@ -369,7 +369,7 @@ take_approach(p2pi_judge *self, p2pi_judgement *j)
     const double level = p2pi_walk_level(self->walker->sums, self->type); /* a survey takes narrow basins for noise */
 
     w->state = TESTING;
-    w->walks[k].is_open = !p2pi_walk_has_rim(self->walker->sums, (uint32_t)k, level);
+    w->walks[k].is_open = !p2pi_walk_has_rim(self->walker->sums, (uint32_t)k, level, w->walks[k].course.gain);
     if (!w->walks[k].is_open) {
         w->walks[k].course.course = P2PI_WALK_RISES;
         w->has_valley = false;

@@ -235,14 +235,35 @@ course_at_end(const p2pi_walk_rises *w, p2pi_walk_order order, p2pi_walk_limits 
         p2pi_walk_course){ .course = lasts ? P2PI_WALK_LASTS : P2PI_WALK_RISES, .from = step, .descends = descends };
 }
 
+/*
+ * A rise is no rim if it is negligible beside the fall behind it, as that of a penalty on a stair of a rounded loss.
+ * Test: test_a_penalty_does_not_hide_a_rounded_loss.
+ */
+static double
+level_before(double level, double gain)
+{
+    return level + VALUE_SHARE * gain;
+}
+
+static double
+deepest_fall(const p2pi_walk_rises *w)
+{
+    double fall = 0;
+
+    for (size_t j = 0; j < w->length && isfinite(w->rise[j]); j++)
+        fall = fmax(fall, -w->rise[j]);
+    return fall;
+}
+
 p2pi_walk_course
 p2pi_walk_course_of(const p2pi_walk_sums *self, p2pi_walk_order order, uint32_t walk, p2pi_walk_limits limits)
 {
     const p2pi_walk_rises *w = &self->of[walk];
     p2pi_walk_course c = { .course = P2PI_WALK_RISES };
+    const double level = level_before(limits.level, deepest_fall(w));
     size_t j = 0;
 
-    for (; j < w->length && w->rise[j] <= limits.level - c.gain && isfinite(w->rise[j]); j++)
+    for (; j < w->length && w->rise[j] <= level - c.gain && isfinite(w->rise[j]); j++)
         if (-w->rise[j] > c.gain) {
             c.gain = -w->rise[j];
             c.to = p2pi_walk_step(order, j);
@@ -276,12 +297,12 @@ p2pi_walk_approach(uint32_t walk)
 }
 
 bool
-p2pi_walk_has_rim(const p2pi_walk_sums *self, uint32_t walk, double level)
+p2pi_walk_has_rim(const p2pi_walk_sums *self, uint32_t walk, double level, double gain)
 {
     const p2pi_walk_rises *w = &self->of[walk];
 
     for (size_t j = 0; j < w->length && w->rise[j] >= -level; j++)
-        if (w->rise[j] > level)
+        if (w->rise[j] > level_before(level, gain))
             return true;
     return false;
 }

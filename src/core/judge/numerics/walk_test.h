@@ -120,9 +120,9 @@ p2pi_walk_course p2pi_walk_course_of(const p2pi_walk_sums *self, p2pi_walk_order
                                      p2pi_walk_limits limits);
 /** Returns the order that continues the walks of these directions from this step. */
 p2pi_walk_order p2pi_walk_continuation(uint32_t directions, double step);
-/** Returns the order that looks for a rim below the first step of a walk. From its sums, get whether there is one. */
+/** Returns the order that looks for a rim below the first step of a walk. Its sums and the walk's gain then tell. */
 p2pi_walk_order p2pi_walk_approach(uint32_t walk);
-bool p2pi_walk_has_rim(const p2pi_walk_sums *self, uint32_t walk, double level);
+bool p2pi_walk_has_rim(const p2pi_walk_sums *self, uint32_t walk, double level, double gain);
 /** Returns the lower walk of the random direction with the least curvature. */
 uint32_t p2pi_walk_flattest(const p2pi_walk_sums *self, size_t dim);
 /** Returns the second derivative of the sum of f along the direction of a walk, or infinity. It needs an objective. */
