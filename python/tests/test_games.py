@@ -4,6 +4,7 @@
 """
 
 import dataclasses
+import warnings
 
 import games
 import numpy as np
@@ -131,3 +132,13 @@ def test_noise_needs_a_step_size():
     with pytest.raises(p2popt.InvalidArgument, match="two evaluations at the same point differ.*set a step size"):
         games.solve(game)
     assert game.error(games.solve(game, method="cold-vi:step=0.05", rounds=200, tolerance=0)[1]) < 0.1
+
+
+@pytest.mark.parametrize("unit", [1, 1e8])
+def test_a_ball_hides_no_entry_of_a_vi(unit):
+    """The ball gives all entries one scale, in which the first hardly moves if the others have large units."""
+    units, matrix = np.array([1, unit, unit]), np.array([[1, 0.3, 0], [-0.3, 1, 0.3], [0, -0.3, 1]])
+    operators = [lambda x, pull=pull: units * (matrix @ (units * x - 1) + pull) for pull in (-1, 1)]
+    with warnings.catch_warnings(action="ignore", category=p2popt.ToleranceWarning):
+        result = p2popt.solve_vi(operators, np.zeros(3), set="ball:r=10", rounds=1000)
+    assert result.success == np.allclose(units * result.x, 1, atol=1e-3) == (unit == 1)

@@ -19,8 +19,9 @@
  * that is independent of all units:
  *
  *     S_k = largest |F_ik(x)| + |F_ik(P(x + 0.001 x s)) - F_ik(x)| / 0.001   of the nodes, rounded up to a power of 2
- *     r_k = min(1, |x - P(x - (X / G) F(x))|_k (G / X) / S_k) / (30 d)       if P acts on each entry by itself
+ *     r_k = min(1, |x - P(x - (X / G) F(x))|_k (G / X) / S_k) / (30 d)
  *
+ * A ball or a user's prox couples the entries. Only a VI then gets the r_k, in which |F_k| limits the numerator.
  * On a simplex, one large unused payoff can mask the others, so the entry with the smallest F_k is assigned
  *
  *     r_k = min(1, sum_j x_j (F_j - F_k) / sum_j x_j S_j)^2                   the duality gap over the payoffs in use
