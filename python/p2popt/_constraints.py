@@ -105,8 +105,8 @@ class Lagrangian(Objective):
     def gradient_warning(self, start: np.ndarray, x: np.ndarray, set: str | None = None, layers: Any = None) -> str:
         return super().gradient_warning(start[: self._constraints.dim], x[: self._constraints.dim])
 
-    def hidden_entry(self, others: list[Objective], z: np.ndarray, tolerance: float | None) -> int | None:
-        return super().hidden_entry(others, z[: self._constraints.dim], None)  # f may decrease across a constraint
+    def hidden_slope(self, others: list[Objective], z: np.ndarray, tolerance: float | None) -> str:
+        return super().hidden_slope(others, z[: self._constraints.dim], None)  # f may decrease across a constraint
 
     def gradient(self, z: np.ndarray) -> np.ndarray:
         c = self._constraints

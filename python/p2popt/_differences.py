@@ -18,6 +18,7 @@ _LONGEST_STEP = 1e3  # relative to max(|x|, 1); a step that exceeds it stops gro
 _MAX_RADIUS = 0.1  # relative to max(|x|, 1)
 _SHRINK = math.e**2  # irrational, because rounded values often give equal slopes at steps with a simple ratio
 _GROWTH, _NOISY_GROWTH = 32, 3  # ratios of successive steps
+_VALLEY_PASSES = 4  # each makes the direction of a valley about six times as accurate
 _BISECTIONS = 20  # in the search for the edge of a plateau
 _SAMPLES = (
     np.sqrt([0, 2, 7, 19, 31, 53, 79, 101, 139]) / 12
@@ -201,3 +202,30 @@ class Line:
             best = longer
         self.is_hidden = best.change < _VISIBLE * self.noise
         return best
+
+
+def flattest_direction(
+    f: Callable[[np.ndarray], float], x: np.ndarray, steps: np.ndarray, noise: float
+) -> np.ndarray:
+    """Return the direction in which f has the least curvature, starting from these steps along the axes.
+
+    The walls of an oblique valley limit all those steps, so noise hides its floor. The second differences are therefore
+    repeated along their own eigenvectors, with longer steps along the flat ones.
+    """
+    basis, f_x = np.diag(steps)[steps != 0], f(x)
+
+    def bend(step: np.ndarray) -> float:
+        return f(x + step) + f(x - step) - 2 * f_x
+
+    for _ in range(_VALLEY_PASSES):
+        bends = np.array([bend(step) for step in basis])
+        hessian = np.diag(bends)
+        for i, k in zip(*np.tril_indices(len(basis), -1)):
+            hessian[i, k] = (bend(basis[i] + basis[k]) - bends[i] - bends[k]) / 2
+        if not np.isfinite(hessian).all():
+            break
+        values, vectors = np.linalg.eigh(hessian)
+        basis = (vectors * np.sqrt(_FAINT * noise / np.maximum(values, _VISIBLE * noise))).T @ basis
+        if values[0] > _VISIBLE * noise:
+            break
+    return basis[0]
