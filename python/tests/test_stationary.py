@@ -170,7 +170,7 @@ def test_a_failed_attempt_is_followed_by_probes(second_order, caplog):
 
     caplog.set_level("DEBUG", "p2popt")
     gradients = [watched, lambda x: hessian @ (x - best - 1)]
-    result = p2popt.minimize(None, np.zeros(dim), jac=gradients, second_order=second_order, rounds=1000)
+    result = p2popt.minimize(None, np.zeros(dim), jac=gradients, second_order=second_order, rounds=1200)
     assert result.verdict.outcome == "stationary"
     assert ("giving up a Newton attempt" in caplog.text) == (second_order == "auto")
     assert sum(np.array_equal(x, result.x) for x in points) == (7 if second_order == "auto" else 4)

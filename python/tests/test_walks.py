@@ -112,6 +112,55 @@ def test_an_offset_hides_no_valley():
     assert result.success and np.abs(result.x - best).max() < 0.05
 
 
+def large_valley(curvature, **settings):
+    """Solves a quadratic whose minimum lies 10 along one flat direction, and returns the result and its error."""
+    random = np.random.default_rng(0)
+    basis = np.linalg.qr(random.normal(size=(140, 140)))[0]
+    hessian = basis * np.r_[curvature, np.geomspace(0.1, 1, 139)] @ basis.T
+    best = random.normal(size=140) + 10 * basis[:, 0]
+    result = p2popt.minimize(None, np.zeros(140), jac=[lambda x: hessian @ (x - best)] * 2, **settings)
+    return result, np.abs(result.x - best).max()
+
+
+def test_a_large_problem_hides_no_faint_slope():
+    result, error = large_valley(1e-12)
+    assert result.success and error < 0.01
+
+
+def test_a_large_problem_without_a_valley_needs_no_hand_over():
+    result, error = large_valley(0.1)
+    assert result.success and error < 1e-8 and result.nit < 60
+
+
+@pytest.mark.parametrize("rounds", range(72, 100, 4))
+def test_a_round_limit_excuses_no_search_for_a_valley(rounds):
+    result, error = large_valley(1e-12, method="acold", rounds=rounds)
+    assert not result.success or error < 0.01
+
+
+def test_floats_hide_no_faint_leak():
+    """Heat flows through a grid of 12 by 12 cells, whose mean temperature only the leak determines."""
+    random, identity = np.random.default_rng(0), np.eye(144)
+    edges = np.vstack([identity[k:] - identity[:-k] for k in (1, 12)])
+    flow = (edges.T * random.integers(32, 129, len(edges)) / 64 @ edges).astype("f")
+    best = 2 + np.sin(np.linspace(0, 7, 144)) + 0.1 * random.normal(size=144)
+    load = (flow @ best + 1e-5 * best).astype("f")
+    sites = [lambda x, s=s: s * (flow @ x.astype("f") + np.float32(1e-5) * x.astype("f") - load) for s in (1, 2, 3)]
+    result = p2popt.minimize(None, np.zeros(144), jac=sites, dtype="f32")
+    assert result.success and np.abs(result.x - best).max() < 0.03
+
+
+def test_noise_hides_no_oblique_valley():
+    """The descent along either axis is below the rounding of the values, although 0.5 remains along the valley."""
+
+    def rounded(x):
+        along, across = 0.8 * x[0] + 0.6 * x[1] - 5000, 0.8 * x[1] - 0.6 * x[0] - 1
+        return round((along / 5000) ** 2 / 2 + np.hypot(1, across), 4)
+
+    result = p2popt.minimize([rounded] * 2, np.zeros(2), rounds=200)
+    assert result.verdict.reason == "precision" and "along a valley" in result.message
+
+
 def test_a_run_passes_an_inflection():
     """The slope of u^3 + u^4 vanishes at 0, on the way from 1 to the minimum at -3/4."""
     gradients = [lambda x: np.array([3 * (x[0] - 2) ** 2 + 4 * (x[0] - 2) ** 3, 2 * (x[1] - 1)])] * 2
@@ -153,10 +202,13 @@ def test_a_tolerance_of_0_asks_for_no_walk():
     assert p2popt.minimize(ridge_sites(10, 0.5), np.zeros(11), jac=True, tolerance=0, rounds=60).success
 
 
-def test_a_penalty_does_not_hide_a_rounded_loss():
-    rows = np.random.default_rng(3).normal(size=(400, 3))
-    y = rows @ [3, -2, 1] + NOISE
-    sites = [lambda w, i=i: round(np.mean((rows[i::2] @ w - y[i::2]) ** 2), 2) + 0.01 * w @ w for i in range(2)]
+@pytest.mark.parametrize("n", [2, 4])
+def test_a_penalty_does_not_hide_a_rounded_loss(n):
+    """With 4 sites, the first step of every walk stays on one stair of the loss, where the penalty rises."""
+    random = np.random.default_rng(3)
+    rows = random.normal(size=(400, 3))
+    y = rows @ [3, -2, 1] + random.normal(size=400)
+    sites = [lambda w, i=i: round(np.mean((rows[i::n] @ w - y[i::n]) ** 2), 2) + 0.01 * w @ w for i in range(n)]
     result = p2popt.minimize(sites, np.zeros(3))
     assert not result.success and result.fun < np.mean(y**2)
 

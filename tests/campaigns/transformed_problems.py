@@ -90,6 +90,11 @@ SAMPLE += [570053]
 # The same for a ray, a distant minimum and a saddle point. A level valley must pass.
 SAMPLE += [FIRST_FLAT_SEED + k for k in (37, 127)]
 REQUIRED += [FIRST_FLAT_SEED + k for k in (19, 61, 83, 178)]
+# gossip-lbfgs finds these flat directions only by a displacement.
+SAMPLE += [FIRST_FLAT_SEED + 67]
+REQUIRED += [FIRST_FLAT_SEED + k for k in (86, 111)]
+# Large built-in problems with an offset and nearly collinear columns, and a search that the round limit ends.
+SAMPLE += [583127, 590365, 591337]
 SAMPLE += REQUIRED
 # The name, the loss and its slope, as functions of the scores and the labels.
 LOSSES = [

@@ -21,7 +21,8 @@ enum { PROBES_MIN = 8 };
 enum { SPARE_CHECKS = 2 };
 /*
  * The search for a valley must meet a suspect direction within so many probes, because each sends whole vectors. It may
- * then take this multiple of those hops, but at least SUSPECT_PROBES_MIN probes.
+ * then take this multiple of those hops, but at least SUSPECT_PROBES_MIN probes. Floats hide a curvature of 1e-5, which
+ * is common, so they always get these.
  */
 enum { VALLEY_PROBES = 40, VALLEY_HOPS = 2, SUSPECT_PROBES_MIN = 128 };
 /* The relative error of x along a valley, and the fall of f in a built-in problem, that the default tolerance allows. */
@@ -152,8 +153,7 @@ begin_valley(p2pi_judge *self)
     const bool is_walked =
         space->precond.head->has_matrix && p2pi_check_allows_walks(self) && !isnan(self->stationary->value);
 
-    if (!p2pi_meets_goal(&self->stationary->waiting) ||
-        (self->stationary->valleys == 0 && (is_walked || !has_time(self))))
+    if (!p2pi_meets_goal(&self->stationary->waiting) || (self->stationary->valleys == 0 && is_walked))
         return P2P_OK;
     allow_probes(self, VALLEY_HOPS);
     return p2pi_valley_search_new(space, valley_demand(self), &self->stationary->valley);
@@ -243,16 +243,17 @@ continue_valley(p2pi_judge *self, p2pi_judgement *j)
 {
     p2pi_stationary_points *s = self->stationary;
     const double value = self->s->evidence.value / self->s->evidence.weight;
-    const bool hurries =
-        p2pi_valley_search_is_suspect(s->valley) ? !may_probe(self, SUSPECT_PROBES_MIN) : s->probes >= VALLEY_PROBES;
+    const bool is_suspect = self->type == P2P_F32 || p2pi_valley_search_is_suspect(s->valley);
+    const bool hurries = is_suspect ? !may_probe(self, SUSPECT_PROBES_MIN) : s->probes >= VALLEY_PROBES;
     const p2pi_step_state state = p2pi_valley_search_take(s->valley, p2p_view_of(self->sum), value, hurries);
     const p2pi_valley_finding found = p2pi_valley_search_finding(s->valley);
 
     if (state == P2PI_STEP_NEEDS_PROBE && has_time(self))
         request_probe(self, j);
-    else if (state == P2PI_STEP_NEEDS_PROBE && (s->valleys > 0 || p2pi_valley_search_is_suspect(s->valley)))
-        p2pi_stationarity_release(self); /* the round limit leaves the doubt, and so no verdict */
-    else if (state == P2PI_STEP_NEEDS_PROBE || state == P2PI_STEP_IS_SHORT)
+    else if (state == P2PI_STEP_NEEDS_PROBE) { /* the round limit leaves the small residual unconfirmed */
+        s->waiting.measure_value = s->waiting.goal = NAN;
+        return_to_tested_point(self, j);
+    } else if (state == P2PI_STEP_IS_SHORT)
         return_to_tested_point(self, j);
     else {
         p2pi_check_log(self, P2P_LOG_NOTICE, "the objective still falls along a very flat direction");

@@ -34,7 +34,6 @@ typedef struct {
     p2pi_check_need need;
     bool ignores_mu;   /* the declared strong convexity is no evidence. Set like `vi` */
     bool is_newton;    /* the point belongs to a Newton attempt, and has no probes except for `jacobian` */
-    bool waits;        /* P2PI_CHECKS_DELAY_CYCLES: early checks skip the curvature, so a residual may end the run */
     bool measures;     /* the curvature is probed at this point */
     bool needs_scales; /* P2PI_NEEDS_SCALES applies at this point */
     bool must_repeat;  /* the problem has not yet been tested for random gradients */
@@ -45,7 +44,7 @@ typedef struct {
 static inline bool
 p2pi_check_sums_prefer_curvature(const p2pi_check_sums *self)
 {
-    return self->probes != NULL && !self->waits;
+    return self->probes != NULL;
 }
 
 /**

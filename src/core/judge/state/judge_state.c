@@ -147,7 +147,6 @@ allocate_precond(p2pi_judge *self)
     if (memory == NULL)
         return false;
     self->precond = p2pi_precond_in(memory, dim, false);
-    self->sums.waits = (self->flags & P2PI_CHECKS_DELAY_CYCLES) != 0;
     if (measures)
         self->sums.probes = p2pi_curvature_probes_new(self->problem, is_in_step, self->arena);
     if (vi_bytes(self) > 0)

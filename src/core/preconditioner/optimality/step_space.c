@@ -54,6 +54,31 @@ centres_of(const p2pi_step_space *self)
     return p2pi_precond_centres(self->precond.head, self->problem);
 }
 
+/* The norm of a space with a matrix has scales and centres of its own (scaled_residual.h). Test: seed 583127. */
+static double
+scale_in_norm(const p2pi_step_space *self, size_t k)
+{
+    return p2pi_regulariser_scale(p2pi_regulariser_of(self->problem, &self->precond), k);
+}
+
+static const p2pi_scales *
+centres_in_norm(const p2pi_step_space *self)
+{
+    return self->precond.head->has_matrix ? p2pi_large_offsets(self->problem) : centres_of(self);
+}
+
+double
+p2pi_step_slope(const p2pi_step_space *self, const double *g)
+{
+    const p2p_vec scaled = vec(self->dim, self->work);
+
+    p2p_vec_copy(scaled, view(self->dim, g));
+    p2pi_scales_centre_gradient(centres_in_norm(self), scaled);
+    for (size_t k = 0; k < self->dim; k++)
+        self->work[k] *= scale_in_norm(self, k);
+    return p2pi_length(scaled);
+}
+
 double
 p2pi_step_distance(const p2pi_step_space *self, const double *a, const double *b)
 {
@@ -118,7 +143,7 @@ p2pi_step_at_random(const p2pi_step_space *self, p2p_view start, size_t number, 
         const bool has_moved = self->precond.origin[k] != (start.dim > 0 ? p2p_vec_get(start, k) : 0);
         const bool counts = !self->held[k] && (has_moved || self->precond.gradient[k] != 0);
 
-        out[k] = counts ? p2pi_scale_value(self->precond.scales[k]) * p2pi_direction_entry(k, number) : 0;
+        out[k] = counts ? scale_in_norm(self, k) * p2pi_direction_entry(k, number) : 0;
     }
-    p2pi_scales_uncentre(centres_of(self), vec(self->dim, out));
+    p2pi_scales_uncentre(centres_in_norm(self), vec(self->dim, out));
 }

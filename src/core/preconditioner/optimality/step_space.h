@@ -24,6 +24,8 @@ p2pi_step_space p2pi_step_space_in(void *memory, const p2pi_measurement *m, cons
 
 /** Returns |(a - b) / t| in the centred variables. b may be NULL. */
 double p2pi_step_distance(const p2pi_step_space *self, const double *a, const double *b);
+/** Returns the length of a gradient in the dual norm, |t g|. */
+double p2pi_step_slope(const p2pi_step_space *self, const double *g);
 /** Set `out` to the gradient on the face, including that of the 1-norm. */
 void p2pi_step_gradient(const p2pi_step_space *self, p2p_view g, double *out);
 /** Set `direction` to the preconditioned direction of steepest descent, and return the length of g in that norm. */

@@ -5,6 +5,7 @@
 #include "core/preconditioner/optimality/valley_search.h"
 
 #include "core/base/numeric/double_vectors.h"
+#include "core/base/numeric/probe_direction.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -14,8 +15,10 @@
 
 /* H u is measured again once |H u| / |u| has fallen to this share. */
 static const double REMEASURED_SHARE = 0.03;
-/* A direction has about 1 / sqrt(dim) of a random displacement, and once in a hundred times less than this share of that. */
-static const double RETURNED_SHARE = 0.01;
+/* It is also measured again if a step changes u'H u by less than this share. Seed 570883 needs the slow steps. */
+static const double STUCK_SHARE = 1e-4;
+/* u lies on the floor once a measurement leaves this share of the curvature of the one before. */
+static const double FLOOR_SHARE = 0.8;
 /* The probes of the way back begin at the measured point, and have this share of its displacement. */
 static const double PROBE_SHARE = 0.125;
 /* The slope is averaged over so many points, which lie within this share of the span. */
@@ -133,21 +136,11 @@ allowed_step(const p2pi_valley_search *self)
     return self->demand.allowed * self->span;
 }
 
-static double
-length_of_gradient(const p2pi_valley_search *self, const double *g)
-{
-    double squares = 0;
-
-    for (size_t k = 0; k < self->space->dim; k++)
-        squares += pow(p2pi_scale_value(self->space->precond.scales[k]) * g[k], 2);
-    return sqrt(squares);
-}
-
 /* The error along the floor is at most the residual and its noise, divided by the curvature. */
 bool
 p2pi_valley_search_is_suspect(const p2pi_valley_search *self)
 {
-    return self->least * allowed_step(self) <= length_of_gradient(self, self->g) + self->epsilon * self->size;
+    return self->least * allowed_step(self) <= p2pi_step_slope(self->space, self->g) + self->epsilon * self->size;
 }
 
 static p2pi_step_state
@@ -199,7 +192,8 @@ measure(p2pi_valley_search *self, const double *displacement)
 
 /*
  * The errors of the probes add up in H u, while u shrinks. Before they could explain its curvature, u is therefore
- * lengthened and measured again, which also follows the kinks of a Hessian (seed 570897).
+ * lengthened and measured again, which also follows the kinks of a Hessian (seed 570897) and restarts conjugate
+ * gradients that noise has stopped (seed 583331).
  * It lies on the floor once that curvature is lost in rounding, or has stopped falling.
  */
 static p2pi_step_state
@@ -207,15 +201,18 @@ take_probe(p2pi_valley_search *self, bool hurries)
 {
     const size_t dim = self->space->dim;
     const bool is_measured = self->stage == DISPLACING;
+    const double before = dot(dim, self->u, self->product);
 
     if (is_measured)
         begin_return(self);
     else if (!minimise_along_move(self)) /* the move is itself flat, or leads off a saddle point */
         return measure(self, self->move);
+    const double bend = dot(dim, self->u, self->product);
+    const bool is_stuck = !is_measured && fabs(before - bend) < STUCK_SHARE * fabs(bend);
     const double length = length_of(self, self->u), kept = self->kept * length / self->length;
-    const double curvature = dot(dim, self->u, self->product) / (length * length);
-    const double residual = length_of_gradient(self, self->product) / length;
-    const bool is_floor = is_measured && !(curvature > self->epsilon && curvature < self->measured / 2);
+    const double curvature = bend / (length * length);
+    const double residual = p2pi_step_slope(self->space, self->product) / length;
+    const bool is_floor = is_measured && !(curvature > self->epsilon && curvature < FLOOR_SHARE * self->measured);
 
     self->stage = RETURNING;
     if (is_measured) {
@@ -226,9 +223,9 @@ take_probe(p2pi_valley_search *self, bool hurries)
         self->least = curvature;
         p2p_vec_combine(vec(dim, self->floor), 1 / length, view(dim, self->u), 0, view(dim, self->u));
     }
-    if (is_floor || hurries || !(kept > RETURNED_SHARE / sqrt((double)dim)))
+    if (is_floor || hurries || !(kept > p2pi_least_component(dim)))
         return end_return(self);
-    if (residual > REMEASURED_SHARE * self->residual)
+    if (residual > REMEASURED_SHARE * self->residual && !is_stuck)
         return isnormal(length_of(self, self->direction)) ? P2PI_STEP_NEEDS_PROBE : end_return(self);
     self->kept = kept;
     return measure(self, self->u);
@@ -291,7 +288,8 @@ is_contradicted(const p2pi_valley_search *self, double slope, double value)
 
 /*
  * A slope that fades without changing its sign belongs to an infimum, as with separable data, and is no error. One that
- * is lost in the noise at x may still appear beside a saddle point.
+ * is lost in the noise at x may still appear beside a saddle point. If f has clearly fallen, the slope may only have
+ * faded because the straight line has left the floor (seed 583127).
  */
 static p2pi_step_state
 take_stride(p2pi_valley_search *self, double slope, double value)
@@ -310,8 +308,11 @@ take_stride(p2pi_valley_search *self, double slope, double value)
     self->has_faded |= slope > self->slope / 2 + margin;
     if (self->stride >= SPANS_MAX * self->span) {
         const bool persists = !self->has_faded && self->reached_slope < -RAY_MARGIN * self->noise;
+        const bool has_fallen = self->demand.gain_min > 0 && self->demand.value - value > self->demand.gain_min;
 
-        return persists ? settle_at(self, self->stride, P2PI_STEP_IS_ENDLESS) : P2PI_STEP_IS_SHORT;
+        if (!persists && !has_fallen)
+            return P2PI_STEP_IS_SHORT;
+        return settle_at(self, self->stride, persists ? P2PI_STEP_IS_ENDLESS : P2PI_STEP_IS_LONG);
     }
     if (slope < -margin) {
         self->reached = self->stride;
