@@ -49,7 +49,8 @@ LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
     }
     p2pi_node_state node = { .swarm = swarm, .values = &swarm->values, .layout = swarm->layout };
 
-    require(p2pi_arena_new(&node.arena) == P2P_OK && p2pi_level_exchange_new(&exchange, &node, NULL) == P2P_OK);
+    require(p2pi_arena_new(&node.arena) == P2P_OK);
+    require(p2pi_level_exchange_new(&exchange, &node, NULL) == P2P_OK);
     p2pi_level_exchange_merge(exchange, (p2pi_span){ (const char *)bytes, len });
     require(p2pi_level_exchange_lists(exchange, node.arena, &lists) == P2P_OK);
     apply(lists, node.arena);

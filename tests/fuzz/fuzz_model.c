@@ -67,7 +67,8 @@ write_and_compare(const p2p_model *model)
     const p2p_model_info *a = p2p_model_describe(model), *b;
     p2p_model *again;
 
-    require(p2p_model_write(model, copy) == P2P_OK && p2p_model_read(&again, copy) == P2P_OK);
+    require(p2p_model_write(model, copy) == P2P_OK);
+    require(p2p_model_read(&again, copy) == P2P_OK);
     b = p2p_model_describe(again);
     require(a->array_count == b->array_count);
     for (size_t i = 0; i < a->array_count; i++)

@@ -74,7 +74,8 @@ LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t len)
     p2pi_tree_map map;
     p2pi_group group;
 
-    require(p2pi_arena_new(&states.arena) == P2P_OK && p2p_topology_new(&ring, "ring", "auto", NODES, 1) == P2P_OK);
+    require(p2pi_arena_new(&states.arena) == P2P_OK);
+    require(p2p_topology_new(&ring, "ring", "auto", NODES, 1) == P2P_OK);
     require(p2pi_group_init(&group, ring, 0, 1, states.arena) == P2P_OK);
     require(p2pi_tree_map_init(&map, &group, states.arena) == P2P_OK);
     require((map.bits = p2pi_arena_take(states.arena, map.bytes)) != NULL);

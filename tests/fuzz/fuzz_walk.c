@@ -54,7 +54,7 @@ judge(const p2pi_walk_sums *sums, p2pi_walk_stage stage, size_t dim)
             require(p2pi_walk_order_is_valid(p2pi_walk_confirmation(k, c.to), dim));
         if (c.course == P2PI_WALK_LASTS)
             require(p2pi_walk_order_is_valid(p2pi_walk_continuation(1U << k / 2, c.from), dim));
-        (void)p2pi_walk_has_rim(sums, k, limits.level);
+        (void)p2pi_walk_has_rim(sums, k, limits.level, limits.margin);
     }
     if (stage == P2PI_WALK_SECTION) {
         (void)p2pi_walk_confirms(sums, p2pi_walk_roughness(sums));

@@ -27,6 +27,10 @@ int run_suites(int count, Suite **suites);
                       p2p_last_error(), (text));                                                                     \
     } while (0)
 
+/** As ck_assert_str_eq and _ne, which would keep a pointer into a struct that a call has returned. */
+#define ck_text_eq(a, b) ck_assert_msg(strcmp(a, b) == 0, "%s: \"%s\", expected \"%s\"", #a, a, b)
+#define ck_text_ne(a, b) ck_assert_msg(strcmp(a, b) != 0, "%s: expected another text than \"%s\"", #a, b)
+
 /** ||x - y|| / max(||y||, 1e-300) of count doubles. */
 double relative_error(size_t count, const double *x, const double *y);
 

@@ -264,7 +264,7 @@ START_TEST(two_sites_meet)
     ck_ok_with_timer(meet(&sites[_i]));
     pthread_join(thread, NULL);
     ck_assert_int_eq(sites[1 - _i].status, P2P_OK);
-    ck_assert_str_eq(p2p_swarm_code(sites[0].swarm).s, p2p_swarm_code(sites[1].swarm).s);
+    ck_text_eq(p2p_swarm_code(sites[0].swarm).s, p2p_swarm_code(sites[1].swarm).s);
     for (size_t i = 0; i < 2; i++) {
         p2p_swarm_destroy(&sites[i].swarm);
         close(sites[i].meeting.listen_fd);

@@ -153,7 +153,7 @@ check_member(const site *guest, size_t rank)
     ck_assert_msg(guest->status == P2P_OK, "%s", guest->error);
     ck_assert_str_eq(p2p_swarm_public_key(inviter.swarm, rank), guest->identity.public_key);
     ck_assert_str_eq(p2p_swarm_node_name(inviter.swarm, rank), guest->meeting.name);
-    ck_assert_str_eq(p2p_swarm_code(guest->swarm).s, p2p_swarm_code(inviter.swarm).s);
+    ck_text_eq(p2p_swarm_code(guest->swarm).s, p2p_swarm_code(inviter.swarm).s);
     ck_assert_ptr_nonnull(strstr(guest->log, p2p_swarm_code(inviter.swarm).s));
 }
 

@@ -69,7 +69,7 @@ START_TEST(a_ticket_its_token_and_the_pair_code_are_fixed)
     p2pi_ticket_token(read.secret, token);
     p2pi_base32_encode(text, token, sizeof token);
     ck_assert_str_eq(text, "mllpa32v4im5wxgolz6eaje6lubvusiusql2f4hu45ycen2g4xna");
-    ck_assert_str_eq(p2pi_pair_code(read.key, OTHER_KEY, read.secret).s, "dosr-5slp-4xy4-lbot");
+    ck_text_eq(p2pi_pair_code(read.key, OTHER_KEY, read.secret).s, "dosr-5slp-4xy4-lbot");
 }
 END_TEST
 
@@ -143,19 +143,19 @@ START_TEST(the_swarm_code_covers_members_and_settings_but_not_the_own_file)
     const p2p_code code = code_of(line, "data", "a.csv");
 
     ck_assert_uint_eq(strlen(code.s), 29);
-    ck_assert_str_eq(code_of(line, "data", "b.csv").s, code.s);
-    ck_assert_str_ne(code_of(line, "seed", "2").s, code.s);
-    ck_assert_str_ne(code_of(OTHER_KEY " " KEY " nat St. Anna", "seed", "1").s, code.s);
-    ck_assert_str_ne(code_of(KEY " " OTHER_KEY " nat St. Anna", "seed", "1").s, code.s);
-    ck_assert_str_ne(code_of(KEY " " KEY " tcp://a:1 St. Anna", "seed", "1").s, code.s);
-    ck_assert_str_ne(code_of(KEY " " KEY " nat St. Anne", "seed", "1").s, code.s);
+    ck_text_eq(code_of(line, "data", "b.csv").s, code.s);
+    ck_text_ne(code_of(line, "seed", "2").s, code.s);
+    ck_text_ne(code_of(OTHER_KEY " " KEY " nat St. Anna", "seed", "1").s, code.s);
+    ck_text_ne(code_of(KEY " " OTHER_KEY " nat St. Anna", "seed", "1").s, code.s);
+    ck_text_ne(code_of(KEY " " KEY " tcp://a:1 St. Anna", "seed", "1").s, code.s);
+    ck_text_ne(code_of(KEY " " KEY " nat St. Anne", "seed", "1").s, code.s);
 }
 END_TEST
 
 /* The setting `previous` stores this code, so all releases must compute the same value. */
 START_TEST(the_swarm_code_is_fixed)
 {
-    ck_assert_str_eq(code_of(KEY " " KEY " nat St. Anna", "seed", "2").s, "vkmb-7iiy-ityj-vb4u-h5j3-odwx");
+    ck_text_eq(code_of(KEY " " KEY " nat St. Anna", "seed", "2").s, "vkmb-7iiy-ityj-vb4u-h5j3-odwx");
 }
 END_TEST
 
@@ -165,9 +165,9 @@ START_TEST(a_thief_has_another_pair_code)
     const p2p_code code = p2pi_pair_code(KEY, KEY, example.secret);
 
     ck_assert_uint_eq(strlen(code.s), 19);
-    ck_assert_str_ne(p2pi_pair_code(KEY, OTHER_KEY, example.secret).s, code.s);
-    ck_assert_str_ne(p2pi_pair_code(OTHER_KEY, KEY, example.secret).s, code.s);
-    ck_assert_str_ne(p2pi_pair_code(KEY, KEY, (const uint8_t *)"another secret..").s, code.s);
+    ck_text_ne(p2pi_pair_code(KEY, OTHER_KEY, example.secret).s, code.s);
+    ck_text_ne(p2pi_pair_code(OTHER_KEY, KEY, example.secret).s, code.s);
+    ck_text_ne(p2pi_pair_code(KEY, KEY, (const uint8_t *)"another secret..").s, code.s);
 }
 END_TEST
 

@@ -368,8 +368,8 @@ START_TEST(nodes_have_names)
     ck_fails(p2p_swarm_set_node_name(s, 0, "K\xc3\xb6ln \"2\""), P2P_EINVAL, "already belongs to node 1");
     ck_ok(p2p_swarm_to_text(s, &text));
     ck_ok(p2p_swarm_from_text(&read, "text", text));
-    ck_assert_str_eq(p2p_swarm_label(read, 0).s, "node 0");
-    ck_assert_str_eq(p2p_swarm_label(read, 1).s, "node 1 (K\xc3\xb6ln \"2\")");
+    ck_text_eq(p2p_swarm_label(read, 0).s, "node 0");
+    ck_text_eq(p2p_swarm_label(read, 1).s, "node 1 (K\xc3\xb6ln \"2\")");
     ck_ok(p2p_swarm_rank_of(read, KEY_B, &rank));
     ck_assert_uint_eq(rank, 1);
     ck_assert_uint_eq(p2p_swarm_find_name(read, "KO\u0308LN\u00a0\"2\""), 1);
