@@ -38,6 +38,8 @@ if echo "$imports" | grep -q '^__asan_'; then
 elif "$SRCDIR/tests/lib/has-counters"; then
     echo "ok $((n += 1)) - the library imports nothing that ends the program # SKIP the counters of gcov import abort"
 else
+    # Clang itself calls abort if a cleanup function throws during the unwinding of another exception.
+    if $CORE_CC -dM -E - </dev/null | grep -q __clang__; then imports=$(echo "$imports" | grep -vx abort); fi
     check "the library imports malloc, but nothing that ends the program" \
         "$(echo "$imports" | grep -xE 'malloc|abort|__assert.*|exit|_exit|_Exit')" malloc
 fi
