@@ -31,8 +31,8 @@ path_of(const char *folder, const char *name)
     return path;
 }
 
-static json_t *
-load_model(const char *folder)
+json_t *
+model_archive_load(const char *folder)
 {
     const path_text path = path_of(folder, "model.json");
 
@@ -241,7 +241,7 @@ add_if_new(const char *folder, const json_t *model, const char *time)
 {
     const path_text archive = path_of(folder, "models");
     entry_list list = list_entries(archive.s);
-    json_t *newest = list.count > 0 ? load_model(path_of(archive.s, list.of[0]->d_name).s) : NULL;
+    json_t *newest = list.count > 0 ? model_archive_load(path_of(archive.s, list.of[0]->d_name).s) : NULL;
     const bool is_new = newest == NULL || !have_same_data(model, newest);
     const unsigned long number = 1 + (list.count > 0 ? parse_name(list.of[0]->d_name).number : 0);
 
@@ -257,7 +257,7 @@ add_if_new(const char *folder, const json_t *model, const char *time)
 p2p_status
 model_archive_update(const char *folder)
 {
-    json_t *model = load_model(folder);
+    json_t *model = model_archive_load(folder);
     const char *time = json_string_value(json_object_get(json_object_get(model, "check"), "time"));
     const p2p_status st = time != NULL ? add_if_new(folder, model, time) : P2P_OK;
 

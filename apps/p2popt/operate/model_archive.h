@@ -5,6 +5,7 @@
 #ifndef MODEL_ARCHIVE_H
 #define MODEL_ARCHIVE_H
 
+#include <jansson.h>
 #include <p2popt/status.h>
 
 enum { MODEL_ARCHIVE_MAX = 30, MODEL_ARCHIVE_RECENT = 10 };
@@ -15,5 +16,7 @@ enum { MODEL_ARCHIVE_MAX = 30, MODEL_ARCHIVE_RECENT = 10 };
  * P2P_EIO, P2P_ENOMEM.
  */
 p2p_status model_archive_update(const char *folder);
+/** Returns the model.json of a result folder or of an entry, which the caller releases, or NULL. */
+json_t *model_archive_load(const char *folder);
 
 #endif
