@@ -137,6 +137,8 @@ conclude(p2pi_judge *self, p2pi_judgement *j)
         repeat_in_full(self, j);
         return P2P_OK;
     }
+    if (p2pi_meets_goal(&a)) /* a planned leg would later return to its older point */
+        p2pi_descent_release(self);
     P2P_TRY(p2pi_zeros_restore(self, &a, j));
     if (j->has_next_point)
         p2pi_stationarity_release(self);

@@ -10,6 +10,7 @@
 #include "core/preconditioner/newton/return_test.h"
 #include "core/preconditioner/newton/valley_test.h"
 
+#include <float.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -130,16 +131,23 @@ expected_gain(p2pi_judge *self)
     return ratio / share * fmax(tolerance / goal, 1);
 }
 
-/* The first method has already shown that the problem is slow, unless the first check was close to its goal. */
-bool
-p2pi_attempt_follows_hand_over(p2pi_judge *self)
+/*
+ * Returns true if the first method has found the problem too slow. The residual then says little about the remaining
+ * rounds, most of which its stationarity tests would take. Tests: seeds 592555 and 592667 of transformed_problems.py.
+ */
+static bool
+has_proved_slow(const p2pi_judge *self)
 {
-    const p2pi_check_history *history = &self->s->history;
-    const bool is_first = self->facts.first_rounds > 0 && self->s->attempts.due_at == 0 && history->at[1] == 0;
+    return self->facts.first_rounds > 0 && !self->facts.first_had_absences;
+}
 
-    if (!is_first || !p2pi_terms_allow_jacobian(self) || self->precond.head->asks_hessian)
-        return false;
-    return expected_gain(self) > P2PI_GOOD_GAIN && budget_earned(self) >= BUDGET_MIN;
+bool
+p2pi_attempt_follows_hand_over(const p2pi_judge *self)
+{
+    const bool is_first = has_proved_slow(self) && self->s->attempts.due_at == 0 && self->s->history.at[1] == 0;
+
+    return is_first && p2pi_terms_allow_jacobian(self) && !self->precond.head->asks_hessian &&
+           budget_earned(self) >= BUDGET_MIN;
 }
 
 /*
@@ -159,7 +167,7 @@ budget_of(p2pi_judge *self)
         return 0;
     if (p2pi_check_always_uses_matrix(self))
         return P2PI_BUDGET_MAX;
-    if (p2pi_attempt_follows_hand_over(self))
+    if (has_proved_slow(self))
         return budget_earned(self);
     if (has_verdicts && !(history->goal_ratio[1] > 0)) /* a rate needs two checks */
         return 0;
@@ -240,7 +248,7 @@ rounds_are_cheaper(const p2pi_judge *self, double factor)
 /*
  * Returns true if the backward error is relative to an x that is mostly its initial point. Only double precision has
  * the digits to discount such an offset (kind_vi.c), so in single precision the goal leaves few digits of the rest.
- * Test: seed 1910037 of tests/campaigns/transformed_problems.py.
+ * Tests: seeds 590481 and 1910037 of tests/campaigns/transformed_problems.py.
  */
 static bool
 includes_offset(const p2pi_judge *self)
@@ -268,7 +276,9 @@ p2pi_attempt_schedule_verdict(p2pi_judge *self, const p2pi_assessment *a)
     self->newton->is_demanded = false;
     if (!p2pi_meets_goal(a) || !p2pi_terms_allow_jacobian(self) || self->newton->allows_verdict || was_accepted)
         return P2PI_NO_WAIT;
-    const double trusted = self->s->attempts.has_drifted ? 0 : trusted_error(self->problem, a->goal);
+    const bool needs_all_digits = includes_offset(self) && self->dim <= ALWAYS_TESTED_DIM_MAX;
+    const double usual = needs_all_digits ? FLT_EPSILON : trusted_error(self->problem, a->goal);
+    const double trusted = self->s->attempts.has_drifted ? 0 : usual;
 
     if (a->measure_value <= trusted)
         return P2PI_NO_WAIT;

@@ -51,7 +51,7 @@ void p2pi_attempt_release(p2pi_judge *self);
 /** Make the next verdict independent of earlier attempts, which may have seen other data. */
 void p2pi_attempt_forget_outcome(p2pi_judge *self);
 /** Root only. Returns true if the next check should begin at once, with the first attempt after a hand-over. */
-bool p2pi_attempt_follows_hand_over(p2pi_judge *self);
+bool p2pi_attempt_follows_hand_over(const p2pi_judge *self);
 /** Root only. Call at the first point of a check, which may become the first point of an attempt. */
 void p2pi_attempt_begin_if_due(p2pi_judge *self);
 /** Prepare the local terms if the point belongs to an attempt. Call at every point, after p2pi_check_sums_begin. */

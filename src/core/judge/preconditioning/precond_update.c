@@ -688,16 +688,17 @@ lacks_only_confirmation(const p2pi_judge *self, const p2pi_newton_result *e)
 }
 
 /*
- * The same holds at the noise level, where the automatic tolerance settles for half of the digits. An ill-conditioned
- * matrix may then need several refinements, and a long cycle after each would use up the rounds.
+ * At the noise level, more rounds gain nothing. An ill-conditioned matrix may then need several refinements, or a
+ * stationary point several tests, and a long cycle after each would use up the rounds.
  * Test: test_a_large_matrix_is_confirmed_without_idle_cycles.
  */
 static bool
 idles_at_noise(const p2pi_judge *self, const p2pi_newton_result *e)
 {
-    const bool is_met = e->is_at_noise && e->error <= sqrt(p2pi_newton_goal(self->problem));
+    const bool awaits_check =
+        self->stationarity.has_failed || (!e->is_confirmed && !p2pi_check_always_uses_matrix(self));
 
-    return is_met && !e->is_confirmed && !p2pi_check_needs_bound(self) && !p2pi_check_always_uses_matrix(self);
+    return e->is_at_noise && awaits_check && !p2pi_check_needs_bound(self);
 }
 
 /*
