@@ -95,6 +95,12 @@ SAMPLE += [FIRST_FLAT_SEED + 67]
 REQUIRED += [FIRST_FLAT_SEED + k for k in (86, 111)]
 # Large built-in problems with an offset and nearly collinear columns, and a search that the round limit ends.
 SAMPLE += [583127, 590365, 591337]
+# A slope that only many samples, the last stride or an unrounded floor reveal.
+SAMPLE += [590063, 590609, 592051]
+# An offset leaves a VI few digits, and the order of summation changes a gradient that the walk test repeats.
+REQUIRED += [590481, 592639]
+# These run out of rounds if they idle at the noise level, or get no Newton attempt after the hand-over.
+REQUIRED += [592305, 592453, 592457, 592555, 592667]
 SAMPLE += REQUIRED
 # The name, the loss and its slope, as functions of the scores and the labels.
 LOSSES = [

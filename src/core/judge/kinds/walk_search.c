@@ -424,6 +424,26 @@ take_section(p2pi_judge *self, p2pi_judgement *j)
 }
 
 /*
+ * Returns true if the mean gradient is that of the tested point again. The measured noise can miss a varying order of
+ * summation, so a change that rounding x would cause passes too. Test: seed 592639 of transformed_problems.py.
+ */
+static bool
+repeats_gradient(const p2pi_judge *self)
+{
+    const p2p_view now = p2p_view_of(self->sum), first = p2p_view_of(self->walks->gradient);
+    double scaled = 0;
+
+    if (p2p_vec_distance(now, first) <= self->walks->gradient_error)
+        return true;
+    if (!p2pi_precond_exists(&self->precond))
+        return false;
+    for (size_t k = 0; k < self->dim; k++)
+        scaled =
+            hypot(scaled, p2pi_scale_value(self->precond.scales[k]) * (p2p_vec_get(now, k) - p2p_vec_get(first, k)));
+    return scaled <= REPETITION_MARGIN * p2p_dtype_epsilon(self->type) * self->precond.head->size;
+}
+
+/*
  * A node may have rejoined with other data since the point was assessed, or in continuous mode its data may have
  * changed. The verdict is then dropped, and a new check begins. The same holds if the sites have walked differently.
  */
@@ -443,7 +463,7 @@ p2pi_walk_conclude(p2pi_judge *self, p2pi_judgement *j)
         take_valley(self, j);
         return;
     }
-    if (!(p2p_vec_distance(p2p_view_of(self->sum), p2p_view_of(w->gradient)) <= w->gradient_error))
+    if (!repeats_gradient(self))
         return;
     if (w->state == RETURNING_TO_POINT)
         pass(self, j);

@@ -21,10 +21,10 @@ static const double STUCK_SHARE = 1e-4;
 static const double FLOOR_SHARE = 0.8;
 /* The probes of the way back begin at the measured point, and have this share of its displacement. */
 static const double PROBE_SHARE = 0.125;
-/* The slope is averaged over so many points, which lie within this share of the span. */
-enum { SAMPLES = 8 };
+/* The slope is averaged over batches of so many points, which lie within this share of the span. */
+enum { BATCH = 8, SAMPLES_MAX = 8 * BATCH };
 static const double CLOUD_SHARE = 1e-3;
-/* One slope counts above this multiple of its noise. Their mean needs half of that, which rounded data stay below. */
+/* A slope counts above this multiple of its noise. */
 enum { NOISE_MARGIN = 3 };
 /* A slope without a minimum needs more, because it ends the run. Test: test_a_solved_problem_gets_no_expensive_hessian. */
 enum { RAY_MARGIN = 10 };
@@ -40,14 +40,15 @@ struct p2pi_valley_search {
     p2pi_valley_demand demand;
     enum { DISPLACING, RETURNING, SAMPLING, STRIDING } stage;
     double epsilon, size, span;
+    bool has_span;   /* x has moved enough to show it, unlike after a warm start */
     double length;   /* of a measured displacement */
     double kept;     /* the share of the displacement that u had when it was last measured */
     double measured; /* its curvature then */
     double residual; /* and |H u| / |u| */
     double least;    /* the curvature along `floor` */
     unsigned samples;
-    double slopes[SAMPLES];
-    double slope, noise; /* their mean, and the noise of one */
+    double slopes[SAMPLES_MAX];
+    double slope, error, noise; /* their mean, its standard error, and the noise of one */
     double stride;
     double reached, reached_slope; /* the longest stride with a clear slope */
     bool has_faded;                /* some stride has had less than half of the slope at x */
@@ -88,6 +89,7 @@ p2pi_valley_search_new(const p2pi_step_space *space, p2pi_valley_demand demand, 
     self->epsilon = p2p_dtype_epsilon(space->problem->type);
     self->size = length_of(self, space->precond.origin);
     self->span = fmax(p2pi_step_distance(space, space->precond.origin, self->u), sqrt(self->epsilon) * self->size);
+    self->has_span = self->span > sqrt(self->epsilon) * self->size;
     self->length = sqrt(sqrt(self->epsilon)) * self->span; /* between the noise and the change of the Hessian */
     p2pi_step_gradient(space, view(dim, space->precond.gradient), self->g);
     p2pi_step_at_random(space, demand.start, demand.number, self->direction);
@@ -100,11 +102,13 @@ p2pi_valley_search_new(const p2pi_step_space *space, p2pi_valley_demand demand, 
     return P2P_OK;
 }
 
-/* The samples are symmetric, so that the curvature cancels in their mean. */
+/* A batch is symmetric, so that the curvature cancels in its mean. Each is narrower, and so is rounded differently. */
 static double
 place_of_sample(const p2pi_valley_search *self, unsigned i)
 {
-    return CLOUD_SHARE * self->span * (2.0 * i / (SAMPLES - 1) - 1);
+    const unsigned batch = i / BATCH;
+
+    return CLOUD_SHARE * self->span * (2.0 * (i % BATCH) / (BATCH - 1) - 1) * (1 - (double)batch / SAMPLES_MAX);
 }
 
 void
@@ -150,12 +154,24 @@ end_return(p2pi_valley_search *self)
     return p2pi_valley_search_is_suspect(self) ? P2PI_STEP_NEEDS_PROBE : P2PI_STEP_IS_SHORT;
 }
 
-/* Make the move the displacement. */
+static void
+set_floor(p2pi_valley_search *self, const double *v)
+{
+    const size_t dim = self->space->dim;
+
+    p2p_vec_combine(vec(dim, self->floor), 1 / length_of(self, v), view(dim, v), 0, view(dim, v));
+}
+
+/*
+ * Make the move the displacement. The floor is the move as it was intended, because rounding an x with an offset adds
+ * far more curvature than a valley has. Test: seed 592051 of transformed_problems.py.
+ */
 static void
 begin_return(p2pi_valley_search *self)
 {
     const size_t dim = self->space->dim;
 
+    set_floor(self, self->direction);
     memcpy(self->at_base, self->change, dim * sizeof *self->u);
     memcpy(self->u, self->move, dim * sizeof *self->u);
     p2p_vec_sub(vec(dim, self->product), view(dim, self->change), view(dim, self->g));
@@ -217,11 +233,11 @@ take_probe(p2pi_valley_search *self, bool hurries)
     self->stage = RETURNING;
     if (is_measured) {
         self->measured = curvature;
-        self->residual = residual;
-    }
-    if (is_measured || curvature < self->least) {
         self->least = curvature;
-        p2p_vec_combine(vec(dim, self->floor), 1 / length, view(dim, self->u), 0, view(dim, self->u));
+        self->residual = residual;
+    } else if (curvature < self->least) {
+        self->least = curvature;
+        set_floor(self, self->u);
     }
     if (is_floor || hurries || !(kept > p2pi_least_component(dim)))
         return end_return(self);
@@ -237,25 +253,43 @@ take_probe(p2pi_valley_search *self, bool hurries)
 static void
 average_samples(p2pi_valley_search *self)
 {
+    const unsigned n = self->samples;
+    const double least = self->epsilon * self->span / sqrt((double)self->space->dim) / NOISE_MARGIN;
     double bend = 0, squares = 0, scatter = 0;
 
-    for (unsigned i = 0; i < SAMPLES; i++) {
-        self->slope += self->slopes[i] / SAMPLES;
+    self->slope = 0;
+    for (unsigned i = 0; i < n; i++) {
+        self->slope += self->slopes[i] / n;
         bend += self->slopes[i] * place_of_sample(self, i);
         squares += pow(place_of_sample(self, i), 2);
     }
-    for (unsigned i = 0; i < SAMPLES; i++)
-        scatter += pow(self->slopes[i] - self->slope - bend / squares * place_of_sample(self, i), 2) / (SAMPLES - 2);
-    self->noise = fmax(sqrt(scatter), self->epsilon * self->span / sqrt((double)self->space->dim) / NOISE_MARGIN);
+    for (unsigned i = 0; i < n; i++)
+        scatter += pow(self->slopes[i] - self->slope - bend / squares * place_of_sample(self, i), 2) / (n - 2);
+    self->noise = fmax(sqrt(scatter), least);
+    self->error = self->noise / sqrt(n);
+}
+
+/*
+ * Returns true if the mean slope leans to one side, and is too uncertain to locate a minimum. A level valley seldom
+ * pays for many batches. Test: seed 590063 of transformed_problems.py.
+ */
+static bool
+wants_another_batch(const p2pi_valley_search *self)
+{
+    const bool is_undecided = fabs(self->slope) > self->error && fabs(self->slope) < NOISE_MARGIN * self->noise;
+
+    return is_undecided && self->samples < SAMPLES_MAX && self->error > self->least * allowed_step(self) / 2;
 }
 
 static p2pi_step_state
-take_sample(p2pi_valley_search *self, double slope)
+take_sample(p2pi_valley_search *self, double slope, bool hurries)
 {
     self->slopes[self->samples++] = slope;
-    if (self->samples < SAMPLES)
+    if (self->samples % BATCH != 0)
         return P2PI_STEP_NEEDS_PROBE;
     average_samples(self);
+    if (!hurries && wants_another_batch(self))
+        return P2PI_STEP_NEEDS_PROBE;
     if (self->slope > 0)
         p2p_vec_scale(vec(self->space->dim, self->floor), -1);
     self->slope = self->reached_slope = -fabs(self->slope);
@@ -295,18 +329,21 @@ static p2pi_step_state
 take_stride(p2pi_valley_search *self, double slope, double value)
 {
     const double margin = NOISE_MARGIN * self->noise * (1 + self->stride / self->size);
-    const bool has_slope = self->reached_slope < -NOISE_MARGIN * self->noise / 2;
+    const bool has_slope = self->reached_slope < -NOISE_MARGIN * self->error;
+    const bool is_last = self->stride >= SPANS_MAX * self->span;
 
     if (is_contradicted(self, slope, value) || !(has_slope || slope < -margin))
         return P2PI_STEP_IS_SHORT;
-    if (slope > margin) {
+    /* The margin grows as fast as a faint curvature raises the slope, so the last stride has that of x (seed 590609). */
+    if (slope > (is_last ? NOISE_MARGIN * self->noise : margin)) {
         const double curvature = (slope - self->reached_slope) / (self->stride - self->reached);
 
-        self->finding.is_blurred = self->demand.gain_min == 0 && self->noise > curvature * allowed_step(self);
+        self->finding.is_blurred =
+            self->demand.gain_min == 0 && self->has_span && self->error > curvature * allowed_step(self);
         return settle_at(self, self->reached - self->reached_slope / curvature, P2PI_STEP_IS_LONG);
     }
     self->has_faded |= slope > self->slope / 2 + margin;
-    if (self->stride >= SPANS_MAX * self->span) {
+    if (is_last) {
         const bool persists = !self->has_faded && self->reached_slope < -RAY_MARGIN * self->noise;
         const bool has_fallen = self->demand.gain_min > 0 && self->demand.value - value > self->demand.gain_min;
 
@@ -335,7 +372,7 @@ p2pi_valley_search_take(p2pi_valley_search *self, p2p_view g, double value, bool
         return take_probe(self, hurries);
     const double slope = dot(dim, self->floor, self->change);
 
-    return self->stage == SAMPLING ? take_sample(self, slope) : take_stride(self, slope, value);
+    return self->stage == SAMPLING ? take_sample(self, slope, hurries) : take_stride(self, slope, value);
 }
 
 p2pi_valley_finding
