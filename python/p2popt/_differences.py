@@ -146,6 +146,9 @@ class Line:
                 break
             gap = abs(shorter.slope - best.slope)
             excused = 1e-4 * abs(shorter.bend) + _SIGNIFICANT * shorter.rounding
+            if self._straddles_well(best, shorter):
+                previous = best = shorter
+                continue
             if gap < 1e-8 * abs(shorter.slope) + excused / shorter.step:
                 return self._outgrow_noise(best, self._scatter(best.step)) if best.is_single else best
             if gap > last_gap / _SHRINK and gap * shorter.step < 1e-4 * abs(self._f_x):
@@ -155,6 +158,11 @@ class Line:
             if last_gap <= _SHRINK * least_gap:  # noise would have widened the gap, so this is a kink
                 return best
         return self._outgrow_noise(previous, self._scatter(previous.step))
+
+    def _straddles_well(self, longer: _Difference, shorter: _Difference) -> bool:
+        """Both differences reach the same level ground around x, so their slopes agree, but say nothing."""
+        is_level = abs(shorter.bend - longer.bend) + abs(shorter.slope) * shorter.step <= 1e-3 * abs(shorter.bend)
+        return is_level and abs(shorter.bend) > _AMPLE * shorter.rounding
 
     def _jump(self, step: float) -> float:
         """f is constant near x, but not over this step. Return the height of the next stair, or 0 if f is continuous."""

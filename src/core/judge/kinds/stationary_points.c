@@ -25,8 +25,6 @@ enum { SPARE_CHECKS = 2 };
  * is common, so they always get these.
  */
 enum { VALLEY_PROBES = 40, VALLEY_HOPS = 2, SUSPECT_PROBES_MIN = 128 };
-/* Once it hurries, it needs about so many probes for the slope. */
-enum { LAST_PROBES = 16 };
 /* The relative error of x along a valley, and the fall of f in a built-in problem, that the default tolerance allows. */
 static const double VALLEY_ERROR = 5e-3, VALLEY_GAIN = 1e-6;
 
@@ -113,13 +111,10 @@ needs_test(const p2pi_judge *self, const p2pi_assessment *a)
     return p2pi_meets_goal(a) ? a->estimate.kind == P2PI_IS_STATIONARY : self->s->descent.evidence != P2PI_NO_RAY;
 }
 
-/* Returns true if the round limit leaves time for so many further probes, each of which crosses the tree twice. */
 static bool
-has_time(const p2pi_judge *self, uint64_t probes)
+has_time(const p2pi_judge *self)
 {
-    const uint64_t hops = 2 * probes * self->facts.tree_depth + SPARE_CHECKS * self->facts.hops_max;
-
-    return self->facts.round + hops < (uint64_t)self->values->rounds;
+    return self->facts.round + SPARE_CHECKS * self->facts.hops_max < (uint64_t)self->values->rounds;
 }
 
 static void
@@ -193,7 +188,7 @@ static bool
 may_probe(const p2pi_judge *self, unsigned least)
 {
     return self->stationary->probes < least ||
-           (has_time(self, 0) && (double)self->facts.hops < self->stationary->due_at);
+           (has_time(self) && (double)self->facts.hops < self->stationary->due_at);
 }
 
 /* The nodes can only return the point that they have evaluated last. */
@@ -249,12 +244,11 @@ continue_valley(p2pi_judge *self, p2pi_judgement *j)
     p2pi_stationary_points *s = self->stationary;
     const double value = self->s->evidence.value / self->s->evidence.weight;
     const bool is_suspect = self->type == P2P_F32 || p2pi_valley_search_is_suspect(s->valley);
-    const bool is_late = !has_time(self, LAST_PROBES);
-    const bool hurries = is_late || (is_suspect ? !may_probe(self, SUSPECT_PROBES_MIN) : s->probes >= VALLEY_PROBES);
+    const bool hurries = is_suspect ? !may_probe(self, SUSPECT_PROBES_MIN) : s->probes >= VALLEY_PROBES;
     const p2pi_step_state state = p2pi_valley_search_take(s->valley, p2p_view_of(self->sum), value, hurries);
     const p2pi_valley_finding found = p2pi_valley_search_finding(s->valley);
 
-    if (state == P2PI_STEP_NEEDS_PROBE && has_time(self, 0))
+    if (state == P2PI_STEP_NEEDS_PROBE && has_time(self))
         request_probe(self, j);
     else if (state == P2PI_STEP_NEEDS_PROBE) { /* the round limit leaves the small residual unconfirmed */
         s->waiting.measure_value = s->waiting.goal = NAN;
