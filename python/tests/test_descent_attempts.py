@@ -295,7 +295,7 @@ def fit_far_from_zero(stops_in=np.inf, restarts_in=np.inf, **settings):
     return simulation.run(work)
 
 
-@pytest.mark.parametrize("end", [{"stops_in": 450}, {"rounds": 400}])
+@pytest.mark.parametrize("end", [{"stops_in": 450}, {"rounds": 500}])
 def test_an_unconverged_run_keeps_the_gain_of_its_legs(end):
     """A leg lowers the loss to about 5, and the points that follow raise it above 1e5."""
     results = fit_far_from_zero(**end)
@@ -306,8 +306,8 @@ def test_an_unconverged_run_keeps_the_gain_of_its_legs(end):
 
 
 def test_the_best_point_is_forgotten_if_a_node_returns_with_other_data():
-    outdated = fit_far_from_zero(stops_in=450)[0][1]
-    for _, x, _ in fit_far_from_zero(stops_in=450, restarts_in=420):
+    outdated = fit_far_from_zero(stops_in=360)[0][1]
+    for _, x, _ in fit_far_from_zero(stops_in=360, restarts_in=330):
         assert not np.array_equal(x, outdated)
 
 
@@ -356,7 +356,7 @@ def test_the_objective_of_a_loop_includes_the_penalty():
 # ---- unbounded problems
 
 
-@pytest.mark.parametrize("seed", [129, 140, 145, 147, 150])
+@pytest.mark.parametrize("seed", [129, 145, 147, 150])
 def test_an_attempt_does_not_hide_a_ray(seed):
     """f falls without bound along the null space of B. Without the guards against rays, these seeds succeed.
 

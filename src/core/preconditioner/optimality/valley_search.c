@@ -249,7 +249,17 @@ take_probe(p2pi_valley_search *self, bool hurries)
 
 /* ---- the slope */
 
-/* The noise is the scatter around a straight line. Samples that agree exactly still have the errors of x. */
+static bool
+is_single(const p2pi_valley_search *self)
+{
+    return self->space->problem->type == P2P_F32;
+}
+
+/*
+ * The noise is the scatter around a straight line. Samples that agree exactly still have the errors of x. Rounded data
+ * tilt a level valley by half as much, however many samples there are. In doubles, that is the likely cause of so faint
+ * a slope, but floats hide real ones. Test: test_a_chain_that_can_move_as_a_whole_is_only_stationary.
+ */
 static void
 average_samples(p2pi_valley_search *self)
 {
@@ -266,7 +276,7 @@ average_samples(p2pi_valley_search *self)
     for (unsigned i = 0; i < n; i++)
         scatter += pow(self->slopes[i] - self->slope - bend / squares * place_of_sample(self, i), 2) / (n - 2);
     self->noise = fmax(sqrt(scatter), least);
-    self->error = self->noise / sqrt(n);
+    self->error = self->noise / (is_single(self) ? sqrt(n) : 2);
 }
 
 /*
@@ -277,8 +287,9 @@ static bool
 wants_another_batch(const p2pi_valley_search *self)
 {
     const bool is_undecided = fabs(self->slope) > self->error && fabs(self->slope) < NOISE_MARGIN * self->noise;
+    const bool is_too_coarse = self->error > self->least * allowed_step(self) / 2;
 
-    return is_undecided && self->samples < SAMPLES_MAX && self->error > self->least * allowed_step(self) / 2;
+    return is_single(self) && is_undecided && is_too_coarse && self->samples < SAMPLES_MAX;
 }
 
 static p2pi_step_state
@@ -334,8 +345,8 @@ take_stride(p2pi_valley_search *self, double slope, double value)
 
     if (is_contradicted(self, slope, value) || !(has_slope || slope < -margin))
         return P2PI_STEP_IS_SHORT;
-    /* The margin grows as fast as a faint curvature raises the slope, so the last stride has that of x (seed 590609). */
-    if (slope > (is_last ? NOISE_MARGIN * self->noise : margin)) {
+    /* In floats, the margin grows as fast as a faint curvature raises the slope. Test: seed 590609. */
+    if (slope > (is_last && is_single(self) ? NOISE_MARGIN * self->noise : margin)) {
         const double curvature = (slope - self->reached_slope) / (self->stride - self->reached);
 
         self->finding.is_blurred =
