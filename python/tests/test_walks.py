@@ -161,6 +161,11 @@ def test_noise_hides_no_oblique_valley():
     assert result.verdict.reason == "precision" and "along a valley" in result.message
 
 
+def test_finite_differences_find_a_well_in_tiny_units():
+    result = p2popt.minimize([lambda x: 1 - np.exp(-np.sum((x / 1e-8 - [1, 2]) ** 2) / 8)] * 2, [0, 0])
+    assert result.success and np.allclose(result.x / 1e-8, [1, 2], atol=1e-3)
+
+
 def test_a_run_passes_an_inflection():
     """The slope of u^3 + u^4 vanishes at 0, on the way from 1 to the minimum at -3/4."""
     gradients = [lambda x: np.array([3 * (x[0] - 2) ** 2 + 4 * (x[0] - 2) ** 3, 2 * (x[1] - 1)])] * 2
@@ -310,6 +315,16 @@ def test_a_rim_is_no_level_ground(constant, tolerance):
     functions, gradients = [lambda x: constant + np.sum(x**3 / 3 - x)] * 2, [lambda x: x * x - 1] * 2
     result = p2popt.minimize(functions, [2, 1.5], jac=gradients, tol=tolerance)
     assert result.success and np.allclose(result.x, 1, atol=0.1)
+
+
+@pytest.mark.parametrize("set, dim", [("l1:lambda=1", 44), ("l1:lambda=1", 152), ("ball:r=2", 260)])
+def test_a_set_or_a_penalty_excuses_no_wrong_gradient(set, dim):
+    weights, centre = np.linspace(1, 3, dim), np.r_[2, np.random.default_rng(1).normal(size=dim)[1:]]
+    functions = [lambda x, w=w: w * weights @ (x - centre) ** 2 for w in (0.5, 1.5)]
+    without_weights = [lambda x, w=w: 2 * w * (x - centre) for w in (0.5, 1.5)]
+    with pytest.warns(Warning):
+        result = p2popt.minimize(functions, np.zeros(dim), jac=without_weights, set=set)
+    assert result.verdict.reason == "refuted"
 
 
 def test_a_wrong_gradient_cannot_hold_an_entry_at_its_bound():

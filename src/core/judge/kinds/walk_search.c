@@ -377,10 +377,14 @@ take_approach(p2pi_judge *self, p2pi_judgement *j)
     continue_test(self, j);
 }
 
-/* A rounded objective has small dips everywhere. Test: test_one_node_may_round_its_values. */
+/*
+ * A rounded objective has small dips everywhere, but the kinks of a penalty are no noise.
+ * Tests: test_one_node_may_round_its_values, test_a_set_or_a_penalty_excuses_no_wrong_gradient.
+ */
 static void
 take_survey(p2pi_judge *self, p2pi_judgement *j)
 {
+    p2pi_walker_omit_regulariser(self->walker, self->s->evidence.weight);
     const double roughness = p2pi_walk_roughness(self->walker->sums);
     walk_search *w = self->walks;
 

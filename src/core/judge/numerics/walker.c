@@ -17,6 +17,8 @@
 enum { STEPS_WITHOUT_SLOPES = 2 };
 /* The points of the cloud are multiples of x, which differ by this share. */
 static const double CLOUD_SPACING = 0x1p-22;
+/* The step whose projection gives a tangent. */
+static const double TANGENT_STEP = 0x1p-10;
 /* This direction of every screen and fan is for the stuck entries, if there are any. */
 enum { STUCK_DIRECTION = 1 };
 /* A site ends a walk once the curvature has raised its own f by this share, so that it stays near x if it can. */
@@ -32,10 +34,14 @@ scale_of(const p2pi_walk_ground *ground, size_t k)
     return ground->scale != NULL ? ground->scale(ground->user, k) : 1;
 }
 
+/* A user's prox does not tell where its kinks are, but they are usually at 0. */
 static bool
 is_held(const p2pi_walk_ground *ground, size_t k)
 {
-    return p2pi_is_at_limit(p2pi_limits_of(ground->problem, k), p2p_vec_get(ground->x, k));
+    const double x_k = p2p_vec_get(ground->x, k);
+
+    return p2pi_is_at_limit(p2pi_limits_of(ground->problem, k), x_k) ||
+           (x_k == 0 && ground->problem->user.prox != NULL);
 }
 
 /* An entry is the more suspect the flatter f is along it, and the smaller it has stayed. */
@@ -108,6 +114,46 @@ shape_direction(const p2pi_walk_ground *ground, bool is_for_stuck, double *v)
         p2p_vec_scale((p2p_vec){ v, ground->x.dim, P2P_F64 }, size > 0 ? sqrt(size / length) : 1 / largest);
 }
 
+/* A prox with so short a step only projects. If it fails, the point is not finite and ends its walk. */
+static void
+project(p2pi_walker *self)
+{
+    p2p_problem *problem = self->ground.problem;
+
+    if (p2p_vec_first_nonfinite(p2p_view_of(self->point)) < self->point.dim)
+        return;
+    if (p2p_problem_prox(problem, FLT_MIN, self->point) != P2P_OK)
+        p2p_vec_fill(self->point, NAN);
+}
+
+/* Returns true if the set has changed this step along the direction. */
+static bool
+place_along(p2pi_walker *self, double step)
+{
+    for (size_t k = 0; k < self->point.dim; k++)
+        p2p_vec_set(self->point, k, p2p_vec_get(self->ground.x, k) + step * self->direction[k]);
+    const double length = p2p_vec_distance(p2p_view_of(self->point), self->ground.x);
+
+    project(self);
+    return p2p_vec_distance(p2p_view_of(self->point), self->ground.x) < (1 - CLOUD_SPACING) * length;
+}
+
+/*
+ * On the edge of a ball, one walk of a direction would climb into the ball, and so hide a descent along the edge. A
+ * projected step makes both of them tangents. Test: test_a_set_or_a_penalty_excuses_no_wrong_gradient.
+ */
+static void
+follow_edge(p2pi_walker *self)
+{
+    if (p2pi_is_separable_minimisation(self->ground.problem))
+        return;
+    if (!place_along(self, TANGENT_STEP) && !place_along(self, -TANGENT_STEP))
+        return;
+    for (size_t k = 0; k < self->point.dim; k++)
+        self->direction[k] =
+            (p2p_vec_get(p2p_view_of(self->point), k) - p2p_vec_get(self->ground.x, k)) / TANGENT_STEP;
+}
+
 static void
 orient(p2pi_walker *self, size_t j)
 {
@@ -125,6 +171,7 @@ orient(p2pi_walker *self, size_t j)
         for (size_t k = 0; k < dim; k++)
             v[k] -= 0.5;
         shape_direction(ground, j == STUCK_DIRECTION && has_stuck_entry(ground), v);
+        follow_edge(self);
         return;
     }
     memset(v, 0, dim * sizeof *v);
@@ -133,25 +180,11 @@ orient(p2pi_walker *self, size_t j)
     v[k] = p2p_vec_get(ground->x, k) != 0 ? fabs(p2p_vec_get(ground->x, k)) : 1;
 }
 
-/* A prox with so short a step only projects. If it fails, the point is not finite and ends its walk. */
-static void
-project(p2pi_walker *self)
-{
-    p2p_problem *problem = self->ground.problem;
-
-    if (p2p_vec_first_nonfinite(p2p_view_of(self->point)) < self->point.dim)
-        return;
-    if (p2p_problem_prox(problem, FLT_MIN, self->point) != P2P_OK)
-        p2p_vec_fill(self->point, NAN);
-}
-
 void
 p2pi_walker_place(p2pi_walker *self, uint32_t walk, double step)
 {
     orient(self, walk / 2);
-    for (size_t k = 0; k < self->point.dim; k++)
-        p2p_vec_set(self->point, k, p2p_vec_get(self->ground.x, k) + (walk % 2 ? -step : step) * self->direction[k]);
-    project(self);
+    place_along(self, walk % 2 ? -step : step);
 }
 
 void
@@ -240,6 +273,16 @@ regulariser_at(p2pi_walker *self, p2p_view y)
             return NAN;
     }
     return p2p_problem_regulariser(problem, y, &psi) == P2P_OK ? problem->weight * psi : NAN;
+}
+
+void
+p2pi_walker_omit_regulariser(p2pi_walker *self, double weight)
+{
+    for (size_t j = 0; j < P2PI_SECTION_STEPS; j++) {
+        p2pi_walker_place(self, self->order.walk, p2pi_walk_step(self->order, j));
+        self->sums->of[0].rise[j] -=
+            weight / self->ground.problem->weight * regulariser_at(self, p2p_view_of(self->point));
+    }
 }
 
 /* A gradient cannot contradict itself, but without a Hessian, only a walk finds a saddle point among entries at 0. */

@@ -44,5 +44,7 @@ void p2pi_walker_place_start(p2pi_walker *self);
 /** Returns g'(y - x) for the point y at step 1 of a walk, or at x_0, to which it sets self->point. */
 double p2pi_walker_slope(p2pi_walker *self, uint32_t walk, p2p_view g);
 double p2pi_walker_slope_to_start(p2pi_walker *self, p2p_view g);
+/** Subtract the regulariser from the sums of a section, whose sites have this weight. */
+void p2pi_walker_omit_regulariser(p2pi_walker *self, double weight);
 
 #endif
