@@ -20,11 +20,20 @@
 
 /* The subspace is large enough once a level changes the decisive excess loss by less than this share. */
 static const double SETTLED = 0.05;
-/* A site's own Newton step is complete at this relative residual, or after this many steps. */
-static const double NEWTON_RESIDUAL = 1e-4;
-enum { NEWTON_STEPS_MAX = 100 };
+/*
+ * A direction with the relative curvature c can hold most of the error, yet only sqrt(c) of the gradient. A site's own
+ * Newton step therefore continues until its relative residual is this share of the square root of the machine epsilon.
+ * Test: test_a_column_in_small_units_hides_no_error.
+ */
+static const double NEWTON_RESIDUAL = 0.1;
 /* A warm start hardly moves, so the scale of x is at least this share of its norm. */
 static const double SCALE_MIN = 1e-3;
+/* A direction is very flat if it has less than this share of the curvature along the gradient. */
+static const double FLAT_RATIO = 1e-7;
+/* A long probe has this share of the scale of x. On a quadratic loss, it changes a curvature by less than this share. */
+static const double LONG_PROBE = 0.1, QUADRATIC_ERROR = 1e-3;
+
+typedef enum { SHORT_PROBES, LONG_PROBES, ONLY_SHORT_PROBES } probe_kind;
 
 typedef struct {
     p2pi_site_mask omitted; /* including the sites without statistics */
@@ -39,7 +48,10 @@ struct p2pi_subspace_search {
     double excess;  /* of the decisive set at the last of them */
     p2p_vec vector; /* a point or a direction, in the type of x */
     double *work;   /* for `newton`, or for preconditioning */
-    double probe_length;
+    double scale;   /* of x */
+    probe_kind probes;
+    double first_curvature; /* along the gradient, as a short probe has measured it */
+    size_t gradients;       /* used by `newton`, including its restarts */
     p2pi_hessian_free newton;
     bool is_solving; /* the next gradient belongs to `newton` */
 
@@ -81,9 +93,8 @@ p2pi_subspace_search_reset(p2pi_subspace_search *self)
 void
 p2pi_subspace_search_begin(p2pi_subspace_search *self, p2p_view start)
 {
-    const double scale = fmax(p2p_vec_distance(self->x, start), SCALE_MIN * p2p_vec_norm2(self->x));
-
-    self->probe_length = cbrt(p2p_dtype_epsilon(self->x.type)) * scale;
+    self->scale = fmax(p2p_vec_distance(self->x, start), SCALE_MIN * p2p_vec_norm2(self->x));
+    self->gradients = 0;
     self->is_solving = false;
     p2p_vec_copy(self->vector, self->x);
 }
@@ -221,19 +232,54 @@ propose_gradient(p2pi_subspace_search *self, p2p_view g)
     return p2p_view_of(self->vector);
 }
 
+static void
+begin_newton_step(p2pi_subspace_search *self, p2p_view g, probe_kind probes)
+{
+    const double share = probes == LONG_PROBES ? LONG_PROBE : cbrt(p2p_dtype_epsilon(self->x.type));
+
+    self->probes = probes;
+    self->newton = p2pi_hessian_free_begin(self->x, g, g, share * self->scale, self->work);
+}
+
+/*
+ * Take a step of the conjugate gradients, and return false if they cannot continue. Rounding errors hide a very flat
+ * direction from short probes, so they start again with long ones if they meet such a direction. If the first long
+ * probe contradicts the first short one, the loss is not quadratic, and they return to short ones.
+ * Test: test_several_very_flat_directions_hide_no_error.
+ */
+static bool
+step_or_restart(p2pi_subspace_search *self, p2p_view g)
+{
+    p2pi_hessian_free *newton = &self->newton;
+    const bool is_first = newton->steps == 0, is_curved = g.data != NULL && p2pi_hessian_free_step(newton, g);
+    const double ratio = is_curved ? newton->curvature / self->first_curvature : 0;
+
+    if (self->probes == SHORT_PROBES && is_first)
+        self->first_curvature = newton->curvature;
+    else if (self->probes == SHORT_PROBES && g.data != NULL && ratio < FLAT_RATIO) {
+        begin_newton_step(self, p2p_view_of(newton->g), LONG_PROBES);
+        return true;
+    } else if (self->probes == LONG_PROBES && is_first && fabs(ratio - 1) > QUADRATIC_ERROR) {
+        begin_newton_step(self, p2p_view_of(newton->g), ONLY_SHORT_PROBES);
+        return true;
+    }
+    return is_curved;
+}
+
 /* Advance the conjugate gradients for H s = g by one gradient. Returns s, or no data while they continue. */
 static p2p_view
 propose_newton_step(p2pi_subspace_search *self, p2p_view g)
 {
     p2pi_hessian_free *newton = &self->newton;
-    bool is_curved = true;
+    const double residual_max = NEWTON_RESIDUAL * sqrt(p2p_dtype_epsilon(self->x.type));
+    bool may_continue = true;
 
     if (self->is_solving)
-        is_curved = g.data != NULL && p2pi_hessian_free_step(newton, g);
+        may_continue = step_or_restart(self, g);
     else
-        *newton = p2pi_hessian_free_begin(self->x, g, g, self->probe_length, self->work);
-    self->is_solving =
-        is_curved && newton->steps < NEWTON_STEPS_MAX && p2pi_hessian_free_residual(newton) > NEWTON_RESIDUAL;
+        begin_newton_step(self, g, SHORT_PROBES);
+    self->is_solving = may_continue && self->gradients++ < P2PI_SUBSPACE_NEWTON_STEPS_MAX &&
+                       p2pi_hessian_free_residual(newton) > residual_max;
     if (self->is_solving) {
         p2pi_hessian_free_point(newton, self->vector);
         return (p2p_view){ 0 };

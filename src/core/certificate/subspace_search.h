@@ -18,6 +18,8 @@
 
 /* The levels of one certificate. Chosen empirically. */
 enum { P2PI_SUBSPACE_LEVELS_MAX = 8 };
+/* The gradients for a site's own Newton step. Conjugate gradients need this many at a condition number of 1e5. */
+enum { P2PI_SUBSPACE_NEWTON_STEPS_MAX = 4096 };
 
 typedef struct p2pi_subspace_search p2pi_subspace_search;
 
