@@ -89,6 +89,7 @@ p2pi_judge_iterates(p2pi_judge *self, const p2pi_check_facts *facts, p2pi_decisi
     request->is_trial = request->is_interim = request->is_auxiliary = false;
     request->budget = 0;
     request->walk = (p2pi_walk_order){ 0 };
+    request->sampling = (p2pi_sampling_order){ 0 };
     self->s->backtracks = 0;
     *out = (p2pi_decision){ .action = P2PI_EVALUATE, .point = p2p_view_of(self->sum) };
     return self->kind->choose_point(self);

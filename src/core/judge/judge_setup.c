@@ -1,6 +1,7 @@
 /* Creates, releases and resumes the parts of a judge. Only this file knows all kinds of check (check_kind.h). */
 #include "core/judge/kinds/check_kinds.h"
 #include "core/judge/kinds/descent_attempts.h"
+#include "core/judge/kinds/final_samples.h"
 #include "core/judge/kinds/newton_attempts.h"
 #include "core/judge/kinds/proximal_finish.h"
 #include "core/judge/kinds/stationary_points.h"
@@ -34,6 +35,7 @@ p2pi_judge_new(const p2pi_judge_setting *setting)
     if (p2pi_check_is_final(self)) {
         self->final = p2pi_final_evaluations_new(self->arena, setting->validation);
         self->finish = p2pi_proximal_finish_new(self);
+        p2pi_samples_init(self);
     }
     return p2pi_arena_status(self->arena) == P2P_OK ? self : NULL;
 }
@@ -82,6 +84,7 @@ p2pi_judge_resume(p2pi_judge *self)
 
     self->problem->noise.accepted = s->noise;
     s->request.is_trip = s->request.rests = false;
+    s->request.sampling = (p2pi_sampling_order){ 0 };
     s->heard = s->found = (p2pi_findings){ 0 };
     s->bound = NAN;
     s->nodes = 0;

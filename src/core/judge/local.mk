@@ -20,7 +20,12 @@ libinternal_la_SOURCES += \
 	%D%/numerics/check_scores.c %D%/numerics/check_scores.h \
 	%D%/numerics/check_sums.c %D%/numerics/check_sums.h \
 	%D%/numerics/drift.c %D%/numerics/drift.h \
-	%D%/numerics/slope_test.c %D%/numerics/slope_test.h \
+	%D%/numerics/gradient_moments.c %D%/numerics/gradient_moments.h \
+	%D%/numerics/gradient_trend.c %D%/numerics/gradient_trend.h \
+	%D%/numerics/hotelling_test.c %D%/numerics/hotelling_test.h \
+	%D%/numerics/loss_profile.c %D%/numerics/loss_profile.h \
+	%D%/numerics/sgd_finish.c %D%/numerics/sgd_finish.h \
+	%D%/kinds/final_samples.c %D%/kinds/final_samples.h \
 	%D%/numerics/stopping_rules.c %D%/numerics/stopping_rules.h \
 	%D%/numerics/walk_test.c %D%/numerics/walk_test.h \
 	%D%/numerics/walker.c %D%/numerics/walker.h \

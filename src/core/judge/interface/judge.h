@@ -22,6 +22,7 @@
 
 #include "core/base/arena.h"
 #include "core/judge/numerics/check_result.h"
+#include "core/judge/numerics/sgd_finish.h"
 #include "core/judge/numerics/walk_test.h"
 #include "core/preconditioner/sketch/sketch_sums.h"
 #include "core/swarm/run_features.h"
@@ -90,15 +91,16 @@ typedef struct {
 
 /** What the root asks of every site at an evaluation point. */
 typedef struct {
-    bool is_auxiliary;  /* the point belongs to an attempt or a test, and gets no usual probes */
-    bool is_trip;       /* an auxiliary point that is a step of a descent attempt (descent_attempts.h) */
-    bool is_trial;      /* it is speculative (evaluation_point.c) */
-    bool measures;      /* the curvature is wanted */
-    bool is_interim;    /* with `measures`: only the descent test is probed, so the check cannot end the run */
-    bool rests;         /* the rounds may rest, because the root will replace their iterates */
-    uint32_t budget;    /* operator calls for the Jacobian at an auxiliary point; 0: none is requested */
-    uint32_t precision; /* significant bits of the rounded iterates and point; 0: not rounded */
-    double spacing;     /* of the grid for the sums of a trip; 0: they are exact, as in the first trip of a leg */
+    bool is_auxiliary; /* the point belongs to an attempt or a test, and gets no usual probes */
+    bool is_trip;      /* an auxiliary point that is a step of a descent attempt (descent_attempts.h) */
+    bool is_trial;     /* it is speculative (evaluation_point.c) */
+    bool measures;     /* the curvature is wanted */
+    bool is_interim;   /* with `measures`: only the descent test is probed, so the check cannot end the run */
+    bool rests;        /* the rounds may rest, because the root will replace their iterates */
+    p2pi_sampling_order sampling; /* in the final check */
+    uint32_t budget;              /* operator calls for the Jacobian at an auxiliary point; 0: none is requested */
+    uint32_t precision;           /* significant bits of the rounded iterates and point; 0: not rounded */
+    double spacing; /* of the grid for the sums of a trip; 0: they are exact, as in the first trip of a leg */
     p2pi_sketch_order order;
     p2pi_walk_order walk; /* at an auxiliary point */
 } p2pi_point_request;

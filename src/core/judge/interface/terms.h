@@ -23,7 +23,8 @@ typedef struct {
 /** Which details follow. It travels in the header, because a repair validates sums before it has their point. */
 typedef struct {
     bool is_auxiliary, measures; /* as in p2pi_point_request */
-    bool has_hessian, has_slopes;
+    bool has_hessian, has_trend;
+    p2pi_sampling_order sampling;
     uint32_t sketch_bytes, jacobian_bytes, walk_bytes;
     p2pi_evidence evidence;
 } p2pi_terms_layout;
@@ -98,11 +99,11 @@ typedef struct {
     bool has_data;  /* the result includes its site, and the scores include its rows */
 } p2pi_final_share;
 
-/** Make the final check evaluate a user-defined loss, and optionally gradients. */
-p2p_status p2pi_final_enable_evaluations(p2pi_judge *self, bool has_app_loop, bool tests_slope);
+/** Make the final check evaluate a user-defined loss, and optionally take the steps of sgd_finish.h. */
+p2p_status p2pi_final_enable_evaluations(p2pi_judge *self, bool has_app_loop, bool may_step);
 /** Give x_0 to the final check. self may be NULL. */
 void p2pi_final_note_start(p2pi_judge *self, p2p_view x);
-/** Record a gradient of this round for the slope test. */
+/** Record a gradient of this round for gradient_trend.h. */
 void p2pi_final_note_gradient(p2pi_judge *self, uint32_t round, p2p_view g);
 /** Call before the check. It continues with a copy of the rounds' guard against bad minibatches, unless that is NULL. */
 void p2pi_final_begin(p2pi_judge *self, p2pi_final_share share, const p2pi_gradient_guard *guard);

@@ -5,12 +5,12 @@
  *
  * A node may withhold its model or its scores (p2pi_final_share). The result then excludes its site.
  *
- * A user-defined problem needs several evaluations: the loss at x_0 and at the mean model, and minibatch
- * gradients for slope_test.h. The evaluations are numbered by `question`; number 0 is at x_0 and the rest are at the
- * mean. Callbacks are evaluated all at once. An application-driven loop, if it has opted in, receives one request at
- * a time between hops.
+ * A user-defined problem needs several evaluations, or *questions*: the loss at x_0 and at the model, and the minibatch
+ * gradients of final_samples.h. Callbacks are evaluated all at once. An application-driven loop, if it has opted in,
+ * receives one request at a time between two hops.
  */
 #include "core/judge/kinds/check_kinds.h"
+#include "core/judge/kinds/final_samples.h"
 #include "core/judge/kinds/proximal_finish.h"
 #include "core/judge/terms/evaluation_point.h"
 #include "core/problem/bound.h"
@@ -19,7 +19,8 @@
 #include <math.h>
 #include <string.h>
 
-enum { AT_START, AT_MEAN, QUESTIONS = AT_MEAN + P2PI_SLOPE_DRAWS };
+/* A model with more parameters and unequal initial values may be a neural network, which the finish does not help. */
+enum { STEPPED_DIM_MAX = 256 };
 
 struct p2pi_final_evaluations {
     p2p_problem *validation;
@@ -28,8 +29,11 @@ struct p2pi_final_evaluations {
     p2pi_score start_loss; /* a built-in problem's local loss at x_0; weight 0: unknown */
     p2p_vec start;         /* buffer for x_0; no data if the user-defined problem is not evaluated */
     bool has_start;        /* `start` has been filled */
-    unsigned question;     /* index of the next evaluation */
-    size_t *rows;          /* minibatch rows; NULL if the application draws them */
+    enum { AT_START, AT_MODEL, SAMPLING } question; /* the next one */
+    bool has_samples; /* this site owes gradients, of which the first may come with AT_MODEL */
+    uint32_t answers; /* so far, at all points */
+    bool may_step;
+    size_t *rows; /* minibatch rows; NULL if the application draws them */
     p2pi_gradient_guard guard;
     bool has_guard;
 };
@@ -45,7 +49,7 @@ p2pi_final_evaluations_new(p2pi_arena *arena, p2p_problem *validation)
 }
 
 p2p_status
-p2pi_final_enable_evaluations(p2pi_judge *self, bool has_app_loop, bool tests_slope)
+p2pi_final_enable_evaluations(p2pi_judge *self, bool has_app_loop, bool may_step)
 {
     const size_t batch = (size_t)self->values->batch;
 
@@ -53,8 +57,7 @@ p2pi_final_enable_evaluations(p2pi_judge *self, bool has_app_loop, bool tests_sl
     p2pi_check_allocate_vector(self, &self->final->start);
     if (self->problem->samples > 0 && batch > 0)
         self->final->rows = p2pi_arena_array(self->arena, batch, sizeof *self->final->rows);
-    if (tests_slope)
-        self->slopes = p2pi_slope_test_new(self->arena, self->dim, batch, self->nodes);
+    self->final->may_step = may_step && self->samples.moments != NULL;
     return p2pi_arena_status(self->arena);
 }
 
@@ -71,14 +74,10 @@ p2pi_final_note_start(p2pi_judge *self, p2p_view x)
     self->final->has_start = true;
 }
 
-/* In the last quarter of a run the steps have nearly decayed, so its gradients show the slope near the result. */
 void
 p2pi_final_note_gradient(p2pi_judge *self, uint32_t round, p2p_view g)
 {
-    const int64_t rounds = self->values->rounds;
-
-    if (round >= rounds - rounds / 4)
-        p2pi_slope_test_note(self->slopes, g);
+    p2pi_trend_note(self->samples.trend, g, round, self->values->rounds);
 }
 
 void
@@ -99,70 +98,54 @@ p2pi_final_guard(const p2pi_judge *self)
 static p2p_view
 point_of(const p2pi_judge *self)
 {
+    if (self->final->question == SAMPLING)
+        return p2pi_samples_point(self);
     return p2p_view_of(self->final->question == AT_START ? self->final->start : self->point);
 }
 
 static bool
 wants_value(const p2pi_judge *self)
 {
-    return self->final->question <= AT_MEAN;
+    return self->final->question != SAMPLING;
 }
 
 static bool
 wants_gradient(const p2pi_judge *self)
 {
-    return self->final->question >= AT_MEAN && self->slopes != NULL;
+    return self->final->question != AT_START && self->final->has_samples;
 }
 
 /* Returns the minibatch number, taken from the top of the range, which the rounds of a normal run never reach. */
 static uint32_t
 draw_of(const p2pi_judge *self)
 {
-    const unsigned question = self->final->question;
-
-    return question < QUESTIONS ? P2P_ALL_SAMPLES - QUESTIONS + question : P2P_ALL_SAMPLES - 1 - question;
-}
-
-/* A neural network cannot start with equal weights, because its hidden units would stay identical. */
-static bool
-may_be_neural_network(const p2pi_judge *self)
-{
-    enum { TOY_DIM_MAX = 16 }; /* too few parameters for a useful neural network */
-    const p2p_problem *problem = self->problem;
-    const p2p_view start = p2p_view_of(self->final->start);
-    bool is_constant = self->final->has_start;
-
-    for (size_t k = 1; is_constant && k < start.dim; k++)
-        is_constant = p2p_vec_get(start, k) == p2p_vec_get(start, 0);
-    return (problem->flags & P2P_PROBLEM_NEURAL_NETWORK) ||
-           (!is_constant && (problem->dim > TOY_DIM_MAX || problem->layer_count > 1));
+    return P2P_ALL_SAMPLES - 1 - self->final->answers;
 }
 
 /*
  * Accumulate one evaluation and advance to the next. `value` includes the regulariser, and self->work is the
- * gradient.
+ * gradient. A profile must see where the gradients grow, so the guard does not clip them.
  */
 static void
 take_answer(p2pi_judge *self, double value)
 {
-    const int score = self->final->question == AT_START ? P2PI_SCORE_START_VALUE : P2PI_SCORE_VALUE;
-    bool needs_more = self->final->question == AT_START;
+    struct p2pi_final_evaluations *f = self->final;
+    const int score = f->question == AT_START ? P2PI_SCORE_START_VALUE : P2PI_SCORE_VALUE;
 
     if (wants_value(self)) {
-        self->final->scores.of[score].sum += value;
-        self->final->scores.of[score].weight += self->problem->weight;
+        f->scores.of[score].sum += value;
+        f->scores.of[score].weight += self->problem->weight;
     }
     if (wants_gradient(self)) {
-        if (self->final->has_guard)
-            p2pi_gradient_guard_apply(&self->final->guard, self->work);
-        /* An application-driven loop answers once per hop, so additional draws would take too long. */
-        needs_more = p2pi_slope_test_take(self->slopes, self->final->question - AT_MEAN, p2p_view_of(self->work),
-                                          !(self->flags & P2PI_CHECKS_APP_LOOP) && !may_be_neural_network(self));
+        if (f->has_guard && !self->s->request.sampling.is_profile)
+            p2pi_gradient_guard_apply(&f->guard, self->work);
+        f->has_samples = p2pi_samples_take(self, p2p_view_of(self->work));
     }
-    self->final->question++;
-    self->sums.given_value = NAN;
-    if (!needs_more)
+    if (f->question != AT_START && !f->has_samples)
         self->sums.need = P2PI_NEEDS_NOTHING;
+    f->question = f->question == AT_START ? AT_MODEL : SAMPLING;
+    f->answers++;
+    self->sums.given_value = NAN;
 }
 
 /*
@@ -178,7 +161,12 @@ compute_gradient(p2pi_judge *self)
 
     if (rows != NULL)
         P2P_TRY(p2p_problem_batch(self->problem, &batch, (uint64_t)v->seed, self->rank, draw_of(self), rows, &count));
-    return p2pi_problem_unchecked_grad(self->problem, point_of(self), count > 0 ? rows : NULL, count, self->work);
+    self->problem->is_on_walk = self->s->request.sampling.is_profile;
+    const p2p_status st =
+        p2pi_problem_unchecked_grad(self->problem, point_of(self), count > 0 ? rows : NULL, count, self->work);
+
+    self->problem->is_on_walk = false;
+    return st;
 }
 
 /* As in p2p_node_give_value, NaN means that no loss is available, so a non-finite loss is mapped to infinity. */
@@ -208,7 +196,7 @@ begin_questions(p2pi_judge *self)
         self->final->scores.of[P2PI_SCORE_VALUE] = unknown;
         return;
     }
-    self->final->question = self->final->has_start ? AT_START : AT_MEAN;
+    self->final->question = self->final->has_start ? AT_START : AT_MODEL;
     self->sums.given_value = NAN;
     self->sums.need = P2PI_NEEDS_POINT;
 }
@@ -267,7 +255,7 @@ p2pi_final_scores(const p2pi_judge *self)
 void
 p2pi_final_add(p2pi_judge *self, const p2pi_scores *scores, const p2pi_terms_layout *layout, const uint8_t *details)
 {
-    if (layout->is_auxiliary) {
+    if (layout->is_auxiliary && self->finish != NULL) {
         memcpy(self->work.data, details, p2pi_judge_vector_bytes(self));
         p2p_vec_axpy(self->sum, 1, p2p_view_of(self->work));
         self->s->evidence.weight += layout->evidence.weight;
@@ -275,9 +263,7 @@ p2pi_final_add(p2pi_judge *self, const p2pi_scores *scores, const p2pi_terms_lay
         return;
     }
     p2pi_scores_add(&self->final->scores, scores);
-    if (layout->has_slopes && self->slopes != NULL) /* they end the details */
-        p2pi_slope_test_add(self->slopes,
-                            details + p2pi_terms_detail_bytes(self, layout) - p2pi_slope_test_bytes(self->dim));
+    p2pi_check_add_samples(self, layout, details);
 }
 
 void
@@ -301,6 +287,27 @@ copy_iterate(p2pi_judge *self, const p2pi_round_outcome *round)
     return false;
 }
 
+/* A neural network cannot start with equal weights, because its hidden units would stay identical. */
+static bool
+may_be_neural_network(const p2pi_judge *self)
+{
+    const p2p_view start = p2p_view_of(self->final->start);
+    bool is_constant = self->final->has_start;
+
+    for (size_t k = 1; is_constant && k < start.dim; k++)
+        is_constant = p2p_vec_get(start, k) == p2p_vec_get(start, 0);
+    return !is_constant || (self->problem->flags & P2P_PROBLEM_NEURAL_NETWORK);
+}
+
+/* Steps would undo an early stop against overfitting. */
+static bool
+takes_steps(const p2pi_judge *self)
+{
+    const bool is_large_network = self->dim > STEPPED_DIM_MAX && may_be_neural_network(self);
+
+    return self->final->may_step && self->facts.round >= self->values->rounds && !is_large_network;
+}
+
 /* Turn the sum into the final model. If no node contributed a model, all nodes take the root's. */
 static p2p_status
 choose_point(p2pi_judge *self)
@@ -311,26 +318,44 @@ choose_point(p2pi_judge *self)
     }
     if (!self->facts.repeats)
         p2pi_proximal_finish_begin(self);
-    return p2pi_check_project_mean(self);
+    P2P_TRY(p2pi_check_project_mean(self));
+    return takes_steps(self) ? p2pi_samples_order_first(self) : P2P_OK;
 }
 
-/* Score the mean model on the local data, unless this site withholds its scores. */
+/* The trend of the rounds accompanies each point that is scored. */
+static void
+evaluate_user_defined(p2pi_judge *self, bool counts)
+{
+    const p2pi_point_request *request = &self->s->request;
+    struct p2pi_final_evaluations *f = self->final;
+
+    self->sums.need = P2PI_NEEDS_NOTHING;
+    if (self->samples.trend != NULL)
+        p2pi_trend_begin(self->samples.trend, counts && !request->is_auxiliary);
+    f->has_samples = p2pi_samples_begin(self, counts && f->may_step);
+    if (counts && !request->is_auxiliary)
+        begin_questions(self);
+    else if (f->has_samples) {
+        f->question = SAMPLING;
+        self->sums.need = P2PI_NEEDS_POINT;
+    }
+}
+
+/* Score the model on the local data, unless this site withholds its scores. */
 static p2p_status
 evaluate(p2pi_judge *self, bool has_copy, bool *counts)
 {
     (void)has_copy;
     self->final->scores = (p2pi_scores){ 0 };
-    if (self->slopes != NULL)
-        p2pi_slope_test_begin(self->slopes);
     *counts = self->final->share.has_data;
+    if (!p2pi_problem_is_built_in(self->problem)) {
+        evaluate_user_defined(self, *counts);
+        return P2P_OK;
+    }
     if (self->s->request.is_auxiliary)
         return p2pi_proximal_finish_evaluate(self, *counts);
     if (!*counts)
         return P2P_OK;
-    if (!p2pi_problem_is_built_in(self->problem)) {
-        begin_questions(self);
-        return P2P_OK;
-    }
     self->final->scores =
         p2pi_scores_at(self->problem, self->final->validation, p2p_view_of(self->point), self->work);
     /* A node that has resumed or rejoined does not know its initial loss, which makes the sum unknown too. */
@@ -339,26 +364,37 @@ evaluate(p2pi_judge *self, bool has_copy, bool *counts)
     return P2P_OK;
 }
 
-/*
- * End the run (P2PI_ENDS_RUN). The steepness is already pooled over the sites, so it travels as a score of weight 1.
- */
+/* The finish knows more than the trend, except about a network whose score it cannot lower. */
+static void
+judge_training(const p2pi_judge *self, p2pi_check_result *result)
+{
+    const p2pi_gradient_trend *trend = self->samples.trend;
+    const size_t sites = (size_t)self->facts.contributors;
+    p2pi_scores *scores = &self->final->scores;
+    p2pi_finish_outcome found = { 0 };
+
+    if (self->samples.finish != NULL)
+        found = p2pi_sgd_finish_outcome(self->samples.finish);
+    if (!found.has_tested)
+        found.is_untrained = p2pi_trend_is_untrained(trend, sites);
+    if (!found.is_trusted && may_be_neural_network(self))
+        scores->missed = p2pi_trend_missed(trend, sites, p2pi_check_batch(self), p2p_view_of(self->point));
+    scores->of[P2PI_SCORE_TRAINING] = (p2pi_score){ found.is_untrained ? -1 : found.is_trusted, 1 };
+    result->findings.unsolved = scores->missed.count > 0 ? scores->missed.at[0] + 1 : 0;
+}
+
+/* End the run (P2PI_ENDS_RUN), unless a finish needs another point. */
 static p2p_status
 conclude(p2pi_judge *self, p2pi_judgement *j)
 {
-    const p2pi_slope_test *slopes = self->slopes;
-
-    if (self->s->request.is_auxiliary) {
+    if (self->s->request.is_auxiliary && self->finish != NULL)
         p2pi_proximal_finish_conclude(self, j);
+    else
+        j->has_next_point = p2pi_samples_conclude(self);
+    if (j->has_next_point)
         return P2P_OK;
-    }
-    if (slopes != NULL) {
-        const size_t sites = (size_t)self->facts.contributors;
-
-        self->final->scores.of[P2PI_SCORE_STEEPNESS] = (p2pi_score){ p2pi_slope_test_steepness(slopes, sites), 1 };
-        self->final->scores.missed =
-            p2pi_slope_test_missed(slopes, sites, may_be_neural_network(self), p2p_view_of(self->point));
-        j->result.findings.unsolved = self->final->scores.missed.count > 0 ? self->final->scores.missed.at[0] + 1 : 0;
-    }
+    if (self->samples.trend != NULL)
+        judge_training(self, &j->result);
     j->result.nodes = (uint32_t)self->facts.contributors;
     j->result.flags = P2PI_ENDS_RUN;
     return P2P_OK;

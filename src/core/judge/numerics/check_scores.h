@@ -19,13 +19,13 @@ enum {
     P2PI_SCORE_ACCURACY,
     P2PI_SCORE_VALIDATION_LOSS,
     P2PI_SCORE_VALIDATION_ACCURACY,
-    P2PI_SCORE_STEEPNESS, /* of slope_test.h. Only the root sets it */
+    P2PI_SCORE_TRAINING, /* from the root. 1: the finish of SGD vouches for the model; -1: it is untrained */
     P2PI_SCORES
 };
 
 enum { P2PI_NAMED_ENTRIES = 8 };
 
-/** The entries that have not converged because of their scale (slope_test.h), worst first. */
+/** The entries that have not converged because of their scale (gradient_trend.h), worst first. */
 typedef struct {
     uint32_t count, at[P2PI_NAMED_ENTRIES];
 } p2pi_missed_entries;

@@ -8,7 +8,7 @@
 #include "core/base/assertion.h"
 #include "core/judge/numerics/check_schedule.h"
 #include "core/judge/numerics/check_sums.h"
-#include "core/judge/numerics/slope_test.h"
+#include "core/judge/numerics/gradient_trend.h"
 #include "core/judge/numerics/stopping_rules.h"
 #include "core/judge/numerics/walker.h"
 #include "core/judge/state/check_kind.h"
@@ -117,7 +117,13 @@ struct p2pi_judge {
     bool is_sketching;          /* `sketches` belongs to the current point */
     p2pi_walker *walker;        /* NULL except at a point of the walk test */
     p2pi_vi_restarts *vi;       /* NULL except for a variational inequality with restart cycles */
-    p2pi_slope_test *slopes;    /* NULL except in a final check with a slope test */
+    /* NULL except in the final check of a user-defined minimisation (final_samples.h). */
+    struct {
+        p2pi_gradient_trend *trend;
+        p2pi_gradient_moments *moments; /* these two also need a problem that the finish suits */
+        p2pi_loss_profile *profile;
+        p2pi_sgd_finish *finish; /* once this site has been the root */
+    } samples;
     struct {
         p2p_vec x;       /* per-node variables, copied with the iterate; empty unless the problem is coupled */
         double residual; /* largest residual since that copy */
@@ -178,6 +184,13 @@ static inline bool
 p2pi_check_is_final(const p2pi_judge *self)
 {
     return (self->flags & P2PI_CHECKS_FINAL) != 0;
+}
+
+/** Returns the rows of a minibatch. */
+static inline double
+p2pi_check_batch(const p2pi_judge *self)
+{
+    return self->values->batch > 0 ? (double)self->values->batch : P2PI_ASSUMED_BATCH;
 }
 
 /** Root only. Begin no Newton attempt for speed until the run has doubled in length. */

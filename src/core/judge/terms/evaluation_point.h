@@ -37,6 +37,11 @@ p2p_status p2pi_check_begin_walk(p2pi_judge *self);
 void p2pi_check_apply_inverse_matrix(const p2pi_judge *self, double *v);
 void p2pi_check_release_walker(p2pi_judge *self);
 
+/* ---- merged_sums.c */
+
+/** Add the trend and the samples in the details of another sum of the final check. */
+void p2pi_check_add_samples(p2pi_judge *self, const p2pi_terms_layout *layout, const uint8_t *details);
+
 /* ---- local_gradients.c */
 
 /** Default implementation of `compute` in p2pi_check_kind. */

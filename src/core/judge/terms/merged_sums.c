@@ -4,7 +4,8 @@
  *
  *     budgets    of a coupled problem (core/problem/budget_sums.h)
  *     gradient   at an auxiliary point of the final check (proximal_finish.h), whose sums have no vector
- *     slopes     of the final check (slope_test.h). They may be NaN or infinite
+ *     trend      of the final check (gradient_trend.h). It may be NaN or infinite, like the next part
+ *     samples    the moments or the profile that the final check has ordered (sgd_finish.h)
  *     blocks     the sums for the residual, one p2pi_block_sums for each block of x (core/problem/residual.h)
  *     curvature  with its sketch (core/preconditioner/curvature/curvature_sums.h), or else the residual's scales
  *     jacobian   at an auxiliary point (core/preconditioner/jacobian/jacobian_sums.h)
@@ -54,7 +55,7 @@ p2pi_terms_round_iterates(p2pi_judge *self, const p2pi_check_facts *facts)
 
 /* The offset of each part, which is that of the next one if it is absent. */
 typedef struct {
-    size_t gradient, slopes, blocks, curvature, jacobian, walks, changes, end;
+    size_t gradient, trend, samples, blocks, curvature, jacobian, walks, changes, end;
 } detail_parts;
 
 static bool
@@ -81,15 +82,27 @@ scales_in(const p2pi_judge *self, const p2pi_terms_layout *layout)
     return has_blocks(self, layout) && !layout->measures ? p2pi_check_sums_scales(&self->sums, &layout->evidence) : 0;
 }
 
+/* Returns the sums of an order, which consist of doubles. */
+static p2p_vec
+samples_of(const p2pi_judge *self, p2pi_sampling_order order)
+{
+    if (order.draws == 0)
+        return (p2p_vec){ 0 };
+    if (order.is_profile)
+        return (p2p_vec){ &self->samples.profile->sums, sizeof(p2pi_profile_sums) / sizeof(double), P2P_F64 };
+    return (p2p_vec){ self->samples.moments->sums, p2pi_moments_bytes(self->samples.moments) / sizeof(double),
+                      P2P_F64 };
+}
+
 static detail_parts
 parts_of(const p2pi_judge *self, const p2pi_terms_layout *layout)
 {
-    const bool has_slopes = p2pi_check_is_final(self) && layout->has_slopes;
     const size_t blocks = has_blocks(self, layout) ? p2pi_residual_blocks(self->problem) : 0;
     detail_parts at = { .gradient = self->local.prices.dim * sizeof *self->local.budgets };
 
-    at.slopes = at.gradient + (self->finish != NULL && layout->is_auxiliary ? p2pi_judge_vector_bytes(self) : 0);
-    at.blocks = at.slopes + (has_slopes ? p2pi_slope_test_bytes(self->dim) : 0);
+    at.trend = at.gradient + (self->finish != NULL && layout->is_auxiliary ? p2pi_judge_vector_bytes(self) : 0);
+    at.samples = at.trend + (layout->has_trend ? p2pi_trend_bytes(self->dim) : 0);
+    at.blocks = at.samples + samples_of(self, layout->sampling).dim * sizeof(double);
     at.curvature = at.blocks + blocks * sizeof(p2pi_block_sums);
     at.jacobian = at.curvature + scales_in(self, layout) * sizeof(p2pi_entry_scale);
     if (has_curvature(self, layout))
@@ -126,13 +139,25 @@ allows_walk(const p2pi_judge *self, const p2pi_point_request *request, const p2p
            layout->walk_bytes <= p2pi_walk_sums_bytes(self->dim, P2PI_WALK_FAN);
 }
 
+/* A variance needs two draws, and the end of a profile is no point to score. */
+static bool
+allows_samples(const p2pi_judge *self, const p2pi_point_request *request)
+{
+    const p2pi_sampling_order order = request->sampling;
+    const bool is_plain = request->budget == 0 && request->walk.stage == P2PI_NO_WALK && !request->is_trip;
+
+    if (self->samples.moments == NULL || order.draws > P2PI_DRAWS_MAX || !is_plain)
+        return false;
+    return order.is_profile ? request->is_auxiliary : order.draws >= 2;
+}
+
 bool
 p2pi_terms_allow(const p2pi_judge *self, const p2pi_point_request *request, const p2pi_terms_layout *layout)
 {
     const bool has_grid = request->spacing >= 0 && isfinite(request->spacing);
     const size_t rank_max = p2pi_check_sketch_rank_max(self);
 
-    if (request->measures && self->precond.dim == 0)
+    if ((request->measures && self->precond.dim == 0) || (layout->has_trend && self->samples.trend == NULL))
         return false;
     if ((request->rests || request->is_trip) && !p2pi_terms_allow_trips(self))
         return false;
@@ -143,6 +168,8 @@ p2pi_terms_allow(const p2pi_judge *self, const p2pi_point_request *request, cons
     if (request->order.rank > rank_max ||
         layout->sketch_bytes > (rank_max > 0 ? p2pi_sketch_bytes_max(self->dim) : 0))
         return false;
+    if (request->sampling.draws > 0)
+        return allows_samples(self, request) && layout->jacobian_bytes == 0;
     return !request->is_auxiliary || allows_auxiliary(self, request->budget, layout->jacobian_bytes);
 }
 
@@ -154,9 +181,10 @@ p2pi_terms_describe(const p2pi_judge *self)
     const p2pi_point_request *request = &self->s->request;
     p2pi_terms_layout layout = { .is_auxiliary = request->is_auxiliary,
                                  .measures = request->measures && !request->is_auxiliary,
-                                 .has_slopes = self->slopes != NULL,
+                                 .sampling = request->sampling,
                                  .evidence = self->s->evidence };
 
+    layout.has_trend = self->samples.trend != NULL && p2pi_trend_sums(self->samples.trend) != NULL;
     if (has_curvature(self, &layout))
         layout.has_hessian = p2pi_curvature_has_hessian(p2pi_curvature_probes_sums(self->sums.probes));
     if (self->sums.jacobian != NULL)
@@ -175,9 +203,11 @@ p2pi_terms_write_details(const p2pi_judge *self, const p2pi_terms_layout *layout
 
     if (at.gradient > 0)
         memcpy(out, self->local.budgets, at.gradient);
-    memcpy(out + at.gradient, self->sum.data, at.slopes - at.gradient);
-    if (at.blocks > at.slopes)
-        memcpy(out + at.slopes, p2pi_slope_test_sums(self->slopes), at.blocks - at.slopes);
+    memcpy(out + at.gradient, self->sum.data, at.trend - at.gradient);
+    if (layout->has_trend)
+        memcpy(out + at.trend, p2pi_trend_sums(self->samples.trend), at.samples - at.trend);
+    if (at.blocks > at.samples)
+        memcpy(out + at.samples, samples_of(self, layout->sampling).data, at.blocks - at.samples);
     memcpy(out + at.blocks, self->sums.blocks, at.curvature - at.blocks);
     if (!has_curvature(self, layout))
         memcpy(out + at.curvature, self->sums.scales, at.jacobian - at.curvature);
@@ -251,6 +281,26 @@ add_curvature(p2pi_judge *self, const p2pi_terms_layout *layout, const uint8_t *
     if (self->is_sketching)
         p2pi_sketch_sums_add(self->sketches, end - layout->sketch_bytes, layout->sketch_bytes);
     return agrees;
+}
+
+/* Samples of another order are left out, and the root then misses their sites. */
+void
+p2pi_check_add_samples(p2pi_judge *self, const p2pi_terms_layout *layout, const uint8_t *details)
+{
+    const p2pi_sampling_order order = self->s->request.sampling;
+    const detail_parts at = parts_of(self, layout);
+    const p2p_vec sums = samples_of(self, order);
+
+    if (layout->has_trend)
+        p2pi_trend_add(self->samples.trend, details + at.trend);
+    if (layout->sampling.draws != order.draws || layout->sampling.is_profile != order.is_profile)
+        return;
+    for (size_t k = 0; k < sums.dim; k++) {
+        double term;
+
+        memcpy(&term, details + at.samples + k * sizeof term, sizeof term);
+        ((double *)sums.data)[k] += term;
+    }
 }
 
 bool

@@ -13,9 +13,10 @@
 
 /*
  * The final check gives up after CROSSINGS_MAX * (diameter + 1) hops. Its messages cross the graph five times if
- * nothing fails, or 27 times with the steps of proximal_finish.h, and each failure restarts it. Chosen empirically.
+ * nothing fails, or twice more for each sum of proximal_finish.h or sgd_finish.h, and each failure restarts it.
+ * The margin was chosen empirically.
  */
-enum { CROSSINGS_MAX = 100 };
+enum { CROSSINGS_MAX = 100 + 2 * P2PI_FINISH_SUMS_MAX };
 
 /*
  * Start the final check, if the run has one. The checkpoint is saved first, so that a failure during the check cannot

@@ -1,0 +1,348 @@
+/* Chooses the sums and the steps of the finish (sgd_finish.h). Scores are per row of a minibatch. */
+#include "core/judge/numerics/sgd_finish.h"
+
+#include "core/base/numeric/double_vectors.h"
+#include "core/judge/numerics/hotelling_test.h"
+#include "core/preconditioner/newton/lbfgs_pairs.h"
+#include "core/problem/limits.h"
+
+#include <math.h>
+
+/* ---- constants, chosen empirically with the SGD problems of transformed_problems.py */
+
+/* The moments take so many draws from all sites together, and so many for each row of the matrix. */
+enum { USUAL_DRAWS = 512, DRAWS_PER_ENTRY = 3, SITE_DRAWS_MIN = 8 };
+/* The first test of a short run takes at most this share of its gradients, but a quarter of the usual draws. */
+static const double FIRST_SHARE = 0.04;
+/* A profile that shows nothing is repeated with so many draws from all sites together. */
+enum { CAREFUL_DRAWS = 1024 };
+/* A lower score is not worth a step. At the steep one, a better model would remove about a tenth of the loss. */
+static const double SCORE_MIN = 1e-3, STEEP_SCORE = 0.1;
+/* The steps are effective once they have divided the score by this. A score above the second constant then matters. */
+enum { EFFECTIVE_FACTOR = 4 };
+static const double UNFINISHED_SCORE = 0.02;
+/* A change of the loss counts above so many standard errors. */
+enum { SIGNIFICANT = 3 };
+/* A profile ends at this multiple of the expected step, and moves to another range at most so often. */
+enum { REACH = 4, SHIFTS_MAX = 8 };
+enum { PAIRS = 5 };
+/* In units of the standard deviation of g'x for one row: a negligible fall of the loss, and a short way to a limit. */
+static const double GAIN_MIN = 1e-3, NEARNESS = 2e-3;
+
+struct p2pi_sgd_finish {
+    p2pi_finish_setting setting;
+    size_t dim;
+    p2pi_hotelling_test test;
+    p2pi_pairs_head head;
+    p2pi_lbfgs_pairs pairs;
+    p2pi_sampling_order order; /* whose sums are awaited */
+    unsigned sums, steps;
+    double spent;
+    double first_score, score, unit;
+    double gain;      /* of the latest steps, each counting half as much as the next */
+    bool is_retrying; /* the last search has failed */
+    p2pi_finish_outcome outcome;
+
+    /* The search along a direction. */
+    p2p_vec direction;
+    double reach, scale; /* the multiple of it at which the profile ends, and that of S^-1 in the initial matrix */
+    unsigned shifts;
+    double best_gain; /* at `best`; 0: there is no such knot */
+
+    p2p_vec best;       /* the lowest verified point */
+    p2p_vec move, mean; /* the last step, which may be 0, and the mean gradient before it */
+};
+
+p2pi_sgd_finish *
+p2pi_sgd_finish_new(p2pi_arena *arena, p2pi_finish_setting setting)
+{
+    p2p_problem *problem = setting.profile->problem;
+    const size_t dim = problem->dim;
+    p2pi_sgd_finish *self = p2pi_arena_take(arena, sizeof *self);
+    double *memory = p2pi_arena_array(arena, dim, (4 + 2 * PAIRS) * sizeof(double));
+
+    if (self == NULL || memory == NULL)
+        return NULL;
+    const p2p_vec first = vec(dim, memory);
+
+    *self = (p2pi_sgd_finish){ .setting = setting,
+                               .dim = dim,
+                               .pairs = { &self->head, p2pi_nth(first, 4), p2pi_nth(first, 4 + PAIRS), PAIRS },
+                               .best = { memory, dim, problem->type },
+                               .direction = p2pi_nth(first, 1),
+                               .move = p2pi_nth(first, 2),
+                               .mean = p2pi_nth(first, 3) };
+    p2pi_hotelling_init(&self->test, arena, problem, setting.moments);
+    return p2pi_arena_status(arena) == P2P_OK ? self : NULL;
+}
+
+p2pi_finish_outcome
+p2pi_sgd_finish_outcome(const p2pi_sgd_finish *self)
+{
+    return self->outcome;
+}
+
+static p2p_view
+base_of(const p2pi_sgd_finish *self)
+{
+    return p2p_view_of(self->setting.profile->base);
+}
+
+static bool
+is_effective(const p2pi_sgd_finish *self)
+{
+    return self->score < self->first_score / EFFECTIVE_FACTOR;
+}
+
+/* ---- orders */
+
+static p2pi_sampling_order
+place_order(p2pi_sgd_finish *self, double draws, bool is_profile)
+{
+    self->order = (p2pi_sampling_order){ (uint16_t)fmin(ceil(draws), P2PI_DRAWS_MAX), is_profile };
+    self->spent += is_profile ? p2pi_profile_cost(self->order.draws) : self->order.draws;
+    self->sums++;
+    return self->order;
+}
+
+static p2pi_sampling_order
+order_moments(p2pi_sgd_finish *self, double total, size_t sites)
+{
+    const double of_matrix = self->setting.moments->has_matrix ? DRAWS_PER_ENTRY * (double)self->dim : 0;
+
+    return place_order(self, fmax(fmax(total, of_matrix) / (double)sites, SITE_DRAWS_MIN), false);
+}
+
+/* A point that is not finite would be an invalid message. */
+static p2pi_sampling_order
+order_profile(p2pi_sgd_finish *self, double draws, p2p_vec next)
+{
+    for (size_t k = 0; k < self->dim; k++)
+        p2p_vec_set(next, k,
+                    p2p_vec_get(base_of(self), k) + self->reach * p2p_vec_get(p2p_view_of(self->direction), k));
+    if (p2p_vec_first_nonfinite(p2p_view_of(next)) < self->dim)
+        p2p_vec_copy(next, base_of(self));
+    return place_order(self, draws, true);
+}
+
+static p2pi_sampling_order
+end(p2pi_sgd_finish *self, p2p_vec next)
+{
+    self->outcome.is_trusted |= is_effective(self);
+    p2p_vec_copy(next, p2p_view_of(self->best));
+    return self->order = (p2pi_sampling_order){ 0 };
+}
+
+/* Other sites have another loss, so the pairs are forgotten. */
+p2pi_sampling_order
+p2pi_sgd_finish_begin(p2pi_sgd_finish *self, size_t sites, p2p_vec x)
+{
+    const double affordable = FIRST_SHARE * self->setting.budget * (double)sites;
+
+    if (self->steps > 0)
+        p2p_vec_copy(x, p2p_view_of(self->best));
+    p2p_vec_zero(self->move);
+    self->head.count = 0;
+    self->outcome = (p2pi_finish_outcome){ 0 };
+    return order_moments(self, p2pi_clip(affordable, USUAL_DRAWS / 4.0, USUAL_DRAWS), sites);
+}
+
+/* ---- the direction */
+
+static void
+apply_initial_matrix(const void *context, p2p_vec v)
+{
+    const p2pi_sgd_finish *self = context;
+
+    p2pi_hotelling_solve(&self->test, v.data);
+    p2p_vec_scale(v, self->scale);
+}
+
+/* Learn the pair of the last step. Overwrites the direction. */
+static void
+learn_curvature(p2pi_sgd_finish *self)
+{
+    double *change = self->direction.data, *mean = self->mean.data;
+
+    for (size_t k = 0; k < self->dim; k++) {
+        change[k] = p2pi_moments_mean(self->setting.moments, k) - mean[k];
+        mean[k] = p2pi_moments_mean(self->setting.moments, k);
+    }
+    p2pi_pairs_add(&self->pairs, self->move, self->direction);
+    p2p_vec_zero(self->move);
+}
+
+/*
+ * Returns the multiple of S^-1 that fits the flattest pair, because noise only ever shortens that of a pair. Without
+ * pairs, the unit of the loss gives a guess. Overwrites the direction.
+ */
+static double
+initial_scale(p2pi_sgd_finish *self)
+{
+    double scale = 0;
+
+    for (size_t i = 0; i < PAIRS && i < self->head.count; i++) {
+        const p2p_vec change = p2pi_nth(self->pairs.changes, i);
+
+        p2pi_assign(self->direction, change);
+        p2pi_hotelling_solve(&self->test, self->direction.data);
+        scale = fmax(scale, self->head.curvature[i] / p2pi_inner(change, self->direction));
+    }
+    return isnormal(scale) ? scale : 2 * self->unit / self->setting.batch;
+}
+
+/* Only the plain gradient stays a direction of descent when it is projected onto a ball or a simplex. */
+static void
+choose_direction(p2pi_sgd_finish *self)
+{
+    const p2p_view gradient = view(self->dim, self->test.gradient);
+
+    self->scale = initial_scale(self);
+    p2p_vec_combine(self->direction, -1, gradient, 0, gradient);
+    if (self->is_retrying && !p2pi_is_separable_minimisation(self->test.problem))
+        p2p_vec_scale(self->direction, self->scale * self->test.score / p2p_vec_dot(gradient, gradient));
+    else
+        p2pi_pairs_apply(&self->pairs, self->test.is_free, apply_initial_matrix, self, self->direction);
+}
+
+/* ---- the moments */
+
+static bool
+has_slope(p2pi_sgd_finish *self, double nearness)
+{
+    p2pi_hotelling_compute(&self->test, base_of(self), nearness * self->unit);
+    self->score = p2pi_hotelling_excess(&self->test) / self->setting.batch;
+    return p2pi_hotelling_is_significant(&self->test) && self->score > SCORE_MIN;
+}
+
+static bool
+is_exhausted(const p2pi_sgd_finish *self)
+{
+    return self->sums + 2 > P2PI_FINISH_SUMS_MAX || (self->steps > 0 && self->spent >= self->setting.budget);
+}
+
+/*
+ * SGD leaves entries just beside their limits, where they would block a step at once. They are therefore held at first,
+ * and get a step of their own only when the others have no slope.
+ */
+static p2pi_sampling_order
+take_moments(p2pi_sgd_finish *self, p2p_vec next)
+{
+    const double deviation = p2pi_moments_deviation_along(self->setting.moments, base_of(self));
+
+    self->unit = isnormal(deviation) ? deviation * sqrt(self->setting.batch) : 1;
+    const bool is_significant =
+        has_slope(self, NEARNESS) || (self->test.problem->domain.active && has_slope(self, 0));
+
+    self->first_score = fmax(self->first_score, self->steps == 0 ? self->score : 0);
+    self->outcome.has_tested |= self->test.rank > 0;
+    self->outcome.is_trusted = !is_significant && self->test.rank > 0;
+    if (!is_significant)
+        return end(self, next);
+    if (is_exhausted(self)) {
+        const double score_max = is_effective(self) ? UNFINISHED_SCORE : STEEP_SCORE;
+
+        self->outcome.is_untrained = self->score > score_max && self->gain > GAIN_MIN * self->unit;
+        return end(self, next);
+    }
+    learn_curvature(self);
+    choose_direction(self);
+    self->reach = REACH;
+    self->shifts = 0;
+    self->best_gain = 0;
+    return order_profile(self, 1, next);
+}
+
+/* ---- the search */
+
+static p2pi_sampling_order
+take_step(p2pi_sgd_finish *self, size_t sites, p2p_vec next)
+{
+    for (size_t k = 0; k < self->dim; k++)
+        p2p_vec_set(self->move, k, p2p_vec_get(p2p_view_of(self->best), k) - p2p_vec_get(base_of(self), k));
+    self->gain = self->gain / 2 + self->best_gain;
+    self->steps++;
+    self->is_retrying = false;
+    p2p_vec_copy(next, p2p_view_of(self->best));
+    return order_moments(self, USUAL_DRAWS, sites);
+}
+
+/* Noise may have spoilt the direction. If the steps have helped so far, it is measured once more, and without pairs. */
+static p2pi_sampling_order
+give_up_direction(p2pi_sgd_finish *self, size_t sites, p2p_vec next)
+{
+    const bool has_hope = is_effective(self) || !p2pi_is_separable_minimisation(self->test.problem);
+
+    if (self->is_retrying || !has_hope || is_exhausted(self))
+        return end(self, next);
+    self->is_retrying = true;
+    self->head.count = 0;
+    p2p_vec_copy(next, base_of(self));
+    return order_moments(self, 2 * USUAL_DRAWS, sites);
+}
+
+/* Returns the knot with the lowest rise among those that are negative by so many errors, or P2PI_KNOTS. */
+static unsigned
+lowest_knot(const p2pi_measured_rise *at, double errors)
+{
+    unsigned lowest = P2PI_KNOTS;
+
+    for (unsigned j = 0; j < P2PI_KNOTS; j++)
+        if (at[j].rise < -errors * at[j].error && (lowest == P2PI_KNOTS || at[j].rise < at[lowest].rise))
+            lowest = j;
+    return lowest;
+}
+
+/* Returns the number of leading knots at which the loss has not clearly risen. */
+static unsigned
+level_knots(const p2pi_measured_rise *at)
+{
+    unsigned count = 0;
+
+    while (count < P2PI_KNOTS && at[count].rise <= SIGNIFICANT * at[count].error)
+        count++;
+    return count;
+}
+
+/*
+ * A quick profile moves on to longer or shorter steps if the minimum lies outside its range. If it shows no clear fall
+ * within that range, a careful one follows over the promising part.
+ */
+static p2pi_sampling_order
+take_profile(p2pi_sgd_finish *self, size_t sites, p2p_vec next)
+{
+    p2pi_measured_rise at[P2PI_KNOTS];
+
+    p2pi_profile_rises(self->setting.profile, at);
+    const unsigned best = lowest_knot(at, SIGNIFICANT), level = level_knots(at), hopeful = lowest_knot(at, 0);
+    const bool is_quick = self->order.draws == 1 && self->sums + 2 <= P2PI_FINISH_SUMS_MAX;
+    const bool may_shift = is_quick && self->shifts++ < SHIFTS_MAX;
+    const bool has_gained = best < P2PI_KNOTS && -at[best].rise > self->best_gain;
+
+    if (has_gained) {
+        self->best_gain = -at[best].rise;
+        p2pi_profile_knot(self->setting.profile, best, self->best);
+    }
+    if (may_shift && (has_gained ? best + 1 == P2PI_KNOTS : self->best_gain == 0 && level < 2)) {
+        self->reach *= has_gained ? 1 / p2pi_profile_share(1) : p2pi_profile_share(1);
+        return order_profile(self, 1, next);
+    }
+    if (self->best_gain > 0)
+        return take_step(self, sites, next);
+    if (!is_quick || level == 0)
+        return give_up_direction(self, sites, next);
+    self->reach *= p2pi_profile_share(hopeful + 1 < level ? hopeful + 1 : level - 1);
+    return order_profile(self, fmax(CAREFUL_DRAWS / (double)sites, 2), next);
+}
+
+/* A site that computes no gradients at the end, or has restarted, would leave its loss out of the decision. */
+p2pi_sampling_order
+p2pi_sgd_finish_take(p2pi_sgd_finish *self, size_t sites, p2p_vec next)
+{
+    if (self->order.is_profile)
+        return p2pi_profile_is_complete(self->setting.profile, (double)sites) ? take_profile(self, sites, next)
+                                                                              : end(self, next);
+    p2p_vec_copy(self->best, base_of(self));
+    return sites > 0 && self->setting.moments->sums->sites == (double)sites ? take_moments(self, next)
+                                                                            : end(self, next);
+}
