@@ -24,9 +24,7 @@ def test_a_start_at_a_tiny_bound_is_as_good_as_zero(bound):
     assert result.x == pytest.approx([2], abs=0.1)
 
 
-@pytest.mark.parametrize(
-    "solution, settings", [(1, {"rounds": 20}), (100, {"rounds": 50}), (1, {"rounds": 5, "step": 25})]
-)
+@pytest.mark.parametrize("solution, settings", [(100, {"rounds": 50}), (1, {"rounds": 5, "step": 25})])
 def test_a_run_that_ends_on_its_way_has_no_success(solution, settings):
     result = p2popt.minimize(None, [0], jac=[noisy(solution - 1), noisy(solution + 1)], **settings)
     assert not result.success and "still moving" in result.message

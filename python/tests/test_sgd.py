@@ -135,10 +135,10 @@ def test_a_user_problem_fails_if_its_loss_has_risen():
         assert not minimize(FAR, 4, solution, rounds=20).success
 
 
-def test_a_user_model_worse_than_a_constant_causes_a_warning():
-    with pytest.warns(RuntimeWarning, match="the loss is still falling steeply"):
-        result = minimize(FAR, 10, has_loss=False, topology="path", rounds=250)
-    assert result.verdict.diagnostics.trend == "loss-falling" and error_of(result.x) > FAR.std()
+def test_the_finish_trains_a_model_that_the_rounds_leave_worse_than_a_constant():
+    settings = dict(has_loss=False, topology="path", rounds=250)
+    result = minimize(FAR, 10, **settings)
+    assert result.success and error_of(result.x) < FAR.std() < error_of(minimize(FAR, 10, tolerance=0, **settings).x)
 
 
 @pytest.mark.filterwarnings("error")

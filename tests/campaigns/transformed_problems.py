@@ -12,7 +12,8 @@ single precision that are large and slow enough for a descent attempt. Seeds fro
 of curve_fits.py, seeds from 4000000 the plateaus, saddles, wrong gradients and offsets of deceptive_problems.py,
 seeds from 5000000 the programs of programs_in_units.py, and seeds from 6000000 the quadratics of flat_quadratics.py.
 
-Seeds from 9000000 draw user-defined SGD on columns with units from 1e-7 to 1e7.
+Seeds from 9000000 draw user-defined SGD on columns with units from 1e-7 to 1e7, and seeds from 10000000 the
+correlated, heavy-tailed and constrained fits of minibatch_fits.py.
 
 transformed_problems.py --compare OLD NEW summarises the output of two builds for the same seeds.
 """
@@ -32,6 +33,7 @@ import warnings
 import curve_fits
 import deceptive_problems
 import flat_quadratics
+import minibatch_fits
 import numpy as np
 import programs_in_units
 from scipy import optimize, sparse, special
@@ -46,6 +48,7 @@ FIRST_LARGE_SEED, FIRST_BORDERLINE_SEED, FIRST_RAY_SEED = 1_000_000, 500_000, 2_
 FIRST_CURVE_SEED, FIRST_DECEPTIVE_SEED, FIRST_UNITS_SEED = 3_000_000, 4_000_000, 5_000_000
 LARGE_DIMS = 1100, 3000
 FIRST_FLAT_SEED, FIRST_SGD_SEED = 6_000_000, 9_000_000
+FIRST_HARD_SGD_SEED = 10_000_000
 # The large seeds are cheap ones that cover every family, both precisions, and an infeasible and an unbounded problem.
 SAMPLE = [*range(30), *(FIRST_LARGE_SEED + k for k in (3, 9, 10, 13, 14, 25, 38, 57, 126, 144))]
 SAMPLE += [FIRST_BORDERLINE_SEED + k for k in range(1, 13, 2)]
@@ -496,6 +499,8 @@ SUCCESSES = "converged", "stationary", "approximate", "unchecked"
 
 
 def family_of(seed):
+    if seed >= FIRST_HARD_SGD_SEED:
+        return minibatch_fits.FAMILY
     if seed >= FIRST_SGD_SEED:
         return minibatch_fit, ["scale", "shift", "sorted", "random start", "f32"]
     if seed >= FIRST_FLAT_SEED:

@@ -34,6 +34,7 @@ struct p2pi_gradient_trend {
     const p2p_problem *problem;
     trend_sums *sums;
     double early_count, late_count;
+    int64_t late_since; /* the round in which the late sums began */
     struct {
         double early, late, squares;
     } own[];
@@ -56,20 +57,26 @@ p2pi_trend_new(p2pi_arena *arena, const p2p_problem *problem)
     return self;
 }
 
+/* A run may be stopped at any time, so before its last rounds the late sums start afresh whenever its length doubles. */
 void
 p2pi_trend_note(p2pi_gradient_trend *self, p2p_view g, int64_t round, int64_t rounds)
 {
+    const int64_t last_rounds = rounds - MAX(rounds / LATE_DIVISOR, 1);
     const bool is_early = round < MAX(rounds / EARLY_DIVISOR, 1);
-    const bool is_late = round >= rounds - MAX(rounds / LATE_DIVISOR, 1);
+    const bool has_doubled = round < last_rounds && round >= 2 * self->late_since;
+    const bool restarts = round > self->late_since && (round == last_rounds || has_doubled);
 
-    for (size_t k = 0; is_early && k < g.dim; k++)
-        self->own[k].early += p2p_vec_get(g, k);
-    for (size_t k = 0; is_late && k < g.dim; k++) {
-        self->own[k].late += p2p_vec_get(g, k);
-        self->own[k].squares += pow(p2p_vec_get(g, k), 2);
+    for (size_t k = 0; k < g.dim; k++) {
+        const double g_k = p2p_vec_get(g, k);
+
+        self->own[k].early += is_early ? g_k : 0;
+        self->own[k].late = (restarts ? 0 : self->own[k].late) + g_k;
+        self->own[k].squares = (restarts ? 0 : self->own[k].squares) + g_k * g_k;
     }
     self->early_count += is_early;
-    self->late_count += is_late;
+    self->late_count = restarts ? 1 : self->late_count + 1;
+    if (restarts)
+        self->late_since = round;
 }
 
 /* A site that has resumed lacks the first rounds, and its NaN leaves the early mean unknown. */

@@ -18,7 +18,7 @@ typedef struct p2pi_gradient_trend p2pi_gradient_trend;
 p2pi_gradient_trend *p2pi_trend_new(p2pi_arena *arena, const p2p_problem *problem);
 /** Record a gradient of this round, out of so many. */
 void p2pi_trend_note(p2pi_gradient_trend *self, p2p_view g, int64_t round, int64_t rounds);
-/** Begin the sums, with this site's terms if it `counts` and has seen the last rounds. */
+/** Begin the sums, with this site's terms if it `counts` and has recorded a gradient. */
 void p2pi_trend_begin(p2pi_gradient_trend *self, bool counts);
 
 /** The sums, as they travel in a packet. They may be NaN or infinite. NULL: they cover no site. */

@@ -11,8 +11,6 @@
 
 /* An entry needs this share of its variance for itself. Less would be the rounding error of the factorisation. */
 static const double PIVOT_MIN = 1e-13;
-/* The score must exceed its noise by so many standard deviations. */
-enum { SIGNIFICANT = 5 };
 
 void
 p2pi_hotelling_init(p2pi_hotelling_test *self, p2pi_arena *arena, const p2p_problem *problem,
@@ -129,11 +127,10 @@ p2pi_hotelling_excess(const p2pi_hotelling_test *self)
     return self->score - noise_of(self);
 }
 
-bool
-p2pi_hotelling_is_significant(const p2pi_hotelling_test *self)
+double
+p2pi_hotelling_errors(const p2pi_hotelling_test *self)
 {
-    return self->rank > 0 &&
-           p2pi_hotelling_excess(self) > SIGNIFICANT * sqrt(2 / (double)self->rank) * noise_of(self);
+    return self->rank > 0 ? p2pi_hotelling_excess(self) / (sqrt(2 / (double)self->rank) * noise_of(self)) : 0;
 }
 
 void

@@ -37,7 +37,8 @@ void p2pi_hotelling_init(p2pi_hotelling_test *self, p2pi_arena *arena, const p2p
 void p2pi_hotelling_compute(p2pi_hotelling_test *self, p2p_view x, double nearness);
 /** Returns the score without the part that sampling noise explains. */
 double p2pi_hotelling_excess(const p2pi_hotelling_test *self);
-bool p2pi_hotelling_is_significant(const p2pi_hotelling_test *self);
+/** Returns that excess in standard deviations of the noise. */
+double p2pi_hotelling_errors(const p2pi_hotelling_test *self);
 /** v = S^-1 v for the entries in the test, and 0 for the others. */
 void p2pi_hotelling_solve(const p2pi_hotelling_test *self, double *v);
 

@@ -9,7 +9,7 @@
 #include <p2popt/internal/problem_details.h>
 
 /* The draws of one site between two knots must show their own noise. Chosen empirically. */
-enum { PIECE_DRAWS_MIN = 4 };
+enum { PIECE_DRAWS_MIN = 8 };
 static const double GOLDEN_SHARE = 0.6180339887498949;
 
 p2pi_loss_profile *

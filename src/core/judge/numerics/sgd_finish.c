@@ -7,12 +7,17 @@
 #include "core/problem/limits.h"
 
 #include <math.h>
+#include <sys/param.h>
 
 /* ---- constants, chosen empirically with the SGD problems of transformed_problems.py */
 
 /* The moments take so many draws from all sites together, and so many for each row of the matrix. */
 enum { USUAL_DRAWS = 512, DRAWS_PER_ENTRY = 3, SITE_DRAWS_MIN = 8 };
-/* The first test of a short run takes at most this share of its gradients, but a quarter of the usual draws. */
+/* After a step, they take so many that their noise is the last score divided by the first constant. */
+enum { NOISE_DIVISOR = 16, FEWEST_DRAWS = 128, MOST_DRAWS = 1536 };
+/* The score must exceed its noise by so many standard deviations. After a step, a false alarm is a small extra cost. */
+enum { FIRST_SIGNIFICANT = 5, LATER_SIGNIFICANT = 3 };
+/* The first test of a short run takes at most this share of its gradients. */
 static const double FIRST_SHARE = 0.04;
 /* A profile that shows nothing is repeated with so many draws from all sites together. */
 enum { CAREFUL_DRAWS = 1024 };
@@ -113,6 +118,15 @@ order_moments(p2pi_sgd_finish *self, double total, size_t sites)
     return place_order(self, fmax(fmax(total, of_matrix) / (double)sites, SITE_DRAWS_MIN), false);
 }
 
+/* The next gradient will be smaller, so its noise must be well below the present score. */
+static double
+draws_after_step(const p2pi_sgd_finish *self)
+{
+    const double wanted = NOISE_DIVISOR * (double)self->test.rank / (self->score * self->setting.batch);
+
+    return p2pi_clip(wanted, FEWEST_DRAWS, MOST_DRAWS);
+}
+
 /* A point that is not finite would be an invalid message. */
 static p2pi_sampling_order
 order_profile(p2pi_sgd_finish *self, double draws, p2p_vec next)
@@ -128,7 +142,7 @@ order_profile(p2pi_sgd_finish *self, double draws, p2p_vec next)
 static p2pi_sampling_order
 end(p2pi_sgd_finish *self, p2p_vec next)
 {
-    self->outcome.is_trusted |= is_effective(self);
+    self->outcome.is_trusted |= self->outcome.has_tested && (is_effective(self) || self->score < UNFINISHED_SCORE);
     p2p_vec_copy(next, p2p_view_of(self->best));
     return self->order = (p2pi_sampling_order){ 0 };
 }
@@ -144,7 +158,7 @@ p2pi_sgd_finish_begin(p2pi_sgd_finish *self, size_t sites, p2p_vec x)
     p2p_vec_zero(self->move);
     self->head.count = 0;
     self->outcome = (p2pi_finish_outcome){ 0 };
-    return order_moments(self, p2pi_clip(affordable, USUAL_DRAWS / 4.0, USUAL_DRAWS), sites);
+    return order_moments(self, p2pi_clip(affordable, FEWEST_DRAWS, USUAL_DRAWS), sites);
 }
 
 /* ---- the direction */
@@ -207,12 +221,14 @@ choose_direction(p2pi_sgd_finish *self)
 
 /* ---- the moments */
 
+/* SGD leaves entries just beside their limits, where they would block a step at once, so they count as being there. */
 static bool
-has_slope(p2pi_sgd_finish *self, double nearness)
+has_slope(p2pi_sgd_finish *self)
 {
-    p2pi_hotelling_compute(&self->test, base_of(self), nearness * self->unit);
+    p2pi_hotelling_compute(&self->test, base_of(self), NEARNESS * self->unit);
     self->score = p2pi_hotelling_excess(&self->test) / self->setting.batch;
-    return p2pi_hotelling_is_significant(&self->test) && self->score > SCORE_MIN;
+    return p2pi_hotelling_errors(&self->test) > (self->steps > 0 ? LATER_SIGNIFICANT : FIRST_SIGNIFICANT) &&
+           self->score > SCORE_MIN;
 }
 
 static bool
@@ -221,22 +237,23 @@ is_exhausted(const p2pi_sgd_finish *self)
     return self->sums + 2 > P2PI_FINISH_SUMS_MAX || (self->steps > 0 && self->spent >= self->setting.budget);
 }
 
-/*
- * SGD leaves entries just beside their limits, where they would block a step at once. They are therefore held at first,
- * and get a step of their own only when the others have no slope.
- */
+/* Few draws suffice for a long step, but not to end the steps. */
 static p2pi_sampling_order
-take_moments(p2pi_sgd_finish *self, p2p_vec next)
+take_moments(p2pi_sgd_finish *self, size_t sites, p2p_vec next)
 {
     const double deviation = p2pi_moments_deviation_along(self->setting.moments, base_of(self));
 
     self->unit = isnormal(deviation) ? deviation * sqrt(self->setting.batch) : 1;
-    const bool is_significant =
-        has_slope(self, NEARNESS) || (self->test.problem->domain.active && has_slope(self, 0));
+    const bool is_significant = has_slope(self);
+    const bool is_rough = self->steps > 0 && p2pi_moments_count(self->setting.moments) < USUAL_DRAWS;
 
     self->first_score = fmax(self->first_score, self->steps == 0 ? self->score : 0);
     self->outcome.has_tested |= self->test.rank > 0;
     self->outcome.is_trusted = !is_significant && self->test.rank > 0;
+    if (!is_significant && is_rough && !is_exhausted(self)) {
+        p2p_vec_copy(next, base_of(self));
+        return order_moments(self, USUAL_DRAWS, sites);
+    }
     if (!is_significant)
         return end(self, next);
     if (is_exhausted(self)) {
@@ -264,7 +281,7 @@ take_step(p2pi_sgd_finish *self, size_t sites, p2p_vec next)
     self->steps++;
     self->is_retrying = false;
     p2p_vec_copy(next, p2p_view_of(self->best));
-    return order_moments(self, USUAL_DRAWS, sites);
+    return order_moments(self, draws_after_step(self), sites);
 }
 
 /* Noise may have spoilt the direction. If the steps have helped so far, it is measured once more, and without pairs. */
@@ -278,7 +295,7 @@ give_up_direction(p2pi_sgd_finish *self, size_t sites, p2p_vec next)
     self->is_retrying = true;
     self->head.count = 0;
     p2p_vec_copy(next, base_of(self));
-    return order_moments(self, 2 * USUAL_DRAWS, sites);
+    return order_moments(self, 2 * draws_after_step(self), sites);
 }
 
 /* Returns the knot with the lowest rise among those that are negative by so many errors, or P2PI_KNOTS. */
@@ -315,8 +332,8 @@ take_profile(p2pi_sgd_finish *self, size_t sites, p2p_vec next)
 
     p2pi_profile_rises(self->setting.profile, at);
     const unsigned best = lowest_knot(at, SIGNIFICANT), level = level_knots(at), hopeful = lowest_knot(at, 0);
-    const bool is_quick = self->order.draws == 1 && self->sums + 2 <= P2PI_FINISH_SUMS_MAX;
-    const bool may_shift = is_quick && self->shifts++ < SHIFTS_MAX;
+    const bool has_time = self->sums + 2 <= P2PI_FINISH_SUMS_MAX && self->shifts++ < SHIFTS_MAX;
+    const bool is_quick = self->order.draws == 1, may_shift = is_quick && has_time;
     const bool has_gained = best < P2PI_KNOTS && -at[best].rise > self->best_gain;
 
     if (has_gained) {
@@ -329,9 +346,9 @@ take_profile(p2pi_sgd_finish *self, size_t sites, p2p_vec next)
     }
     if (self->best_gain > 0)
         return take_step(self, sites, next);
-    if (!is_quick || level == 0)
+    if (!has_time || level == 0 || !(is_quick || lowest_knot(at, 1) + 2 < P2PI_KNOTS))
         return give_up_direction(self, sites, next);
-    self->reach *= p2pi_profile_share(hopeful + 1 < level ? hopeful + 1 : level - 1);
+    self->reach *= p2pi_profile_share(MIN(hopeful + is_quick, level - 1));
     return order_profile(self, fmax(CAREFUL_DRAWS / (double)sites, 2), next);
 }
 
@@ -343,6 +360,6 @@ p2pi_sgd_finish_take(p2pi_sgd_finish *self, size_t sites, p2p_vec next)
         return p2pi_profile_is_complete(self->setting.profile, (double)sites) ? take_profile(self, sites, next)
                                                                               : end(self, next);
     p2p_vec_copy(self->best, base_of(self));
-    return sites > 0 && self->setting.moments->sums->sites == (double)sites ? take_moments(self, next)
+    return sites > 0 && self->setting.moments->sums->sites == (double)sites ? take_moments(self, sites, next)
                                                                             : end(self, next);
 }

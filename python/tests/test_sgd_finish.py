@@ -1,0 +1,175 @@
+"""The verified steps that end a user-defined SGD, and the test of runs without them; see p2popt-sgd(7)."""
+
+import numpy as np
+import pytest
+
+import p2popt
+
+pytestmark = pytest.mark.filterwarnings("ignore")
+NODES, ROWS, BATCH = 4, 4000, 16
+rng = np.random.default_rng(3)
+Z = np.c_[rng.normal(size=(ROWS, 4)), np.ones(ROWS)]
+Y = Z @ [1, 0.8, 0.6, 0.7, 0] + 0.5 * rng.normal(size=ROWS)
+RAW = Z * [40, 1, 25, 2e4, 1] + [120, 3, 1980, 55000, 0]  # area, rooms, year and income
+TIMES = rng.random(ROWS)
+
+
+def logistic(scores):
+    return (1 + np.tanh(scores / 2)) / 2
+
+
+LABELS = rng.random(ROWS) < logistic(Z @ [0.8, -0.6, 0.7, 0.5, -1.0])
+
+
+def sites_of(gradient):
+    def site(rows, rng):
+        return lambda x: gradient(x, rows[rng.integers(len(rows), size=BATCH)]) / BATCH
+
+    return [site(rows, np.random.default_rng(rank)) for rank, rows in enumerate(np.split(np.arange(ROWS), NODES))]
+
+
+def squares(A, y):
+    return sites_of(lambda x, k: A[k].T @ (A[k] @ x - y[k]))
+
+
+def excess(A, y, x, best=None):
+    """0 is the optimum, and 1 the best constant."""
+    least = np.mean((A @ (np.linalg.lstsq(A, y, rcond=None)[0] if best is None else best) - y) ** 2)
+    return (np.mean((A @ x - y) ** 2) - least) / (y.var() - least)
+
+
+def fit(A, y=Y, start=0, rounds=500, **settings):
+    x0 = np.zeros(A.shape[1]) + start
+    return p2popt.minimize(None, x0, jac=squares(A, y), batch=BATCH, rounds=rounds, **settings)
+
+
+@pytest.mark.parametrize(
+    "A, y, start",
+    [
+        pytest.param(RAW, Y, 0, id="raw columns"),
+        pytest.param(Z * [10, 1, 0.3, 50, 1], Y, 0, id="good without steps"),
+        pytest.param(Z * [3, 1, 1, 1, 1] + [2015, 0, 0, 0, 0], Y, np.linspace(-0.1, 0.1, 5), id="year"),
+        pytest.param(np.vander(TIMES, 6), np.sin(9 * TIMES) + 0.1 * Z[:, 0], 0, id="polynomial"),
+        pytest.param(np.c_[RAW, 2 * RAW[:, 0], np.zeros(ROWS)], Y, 0, id="collinear and empty columns"),
+    ],
+)
+def test_a_linear_model_needs_no_standardising(A, y, start):
+    result = fit(A, y, start)
+    assert result.success and excess(A, y, result.x) < 0.02
+
+
+def test_raw_columns_are_solved_in_floats():
+    result = fit(RAW, dtype="f32")
+    assert result.success and excess(RAW, Y, result.x) < 0.02
+
+
+def test_members_of_a_swarm_take_the_same_steps():
+    sites = squares(RAW, Y)
+    results = p2popt.simulate(NODES, batch=BATCH, rounds=500).run(
+        lambda swarm, rank: p2popt.minimize(None, np.zeros(5), jac=sites[rank], swarm=swarm)
+    )
+    assert all(result.success and np.array_equal(result.x, results[0].x) for result in results)
+    assert excess(RAW, Y, results[0].x) < 0.02
+
+
+@pytest.mark.parametrize("is_active", [False, True])
+def test_the_steps_respect_bounds(is_active):
+    y = Y - 2 * Z[:, 0] * is_active
+    best = np.r_[0, np.linalg.lstsq(RAW[:, 1:], y, rcond=None)[0]] if is_active else None
+    result = fit(RAW, y, bounds=[(0, None)] * 4 + [(None, None)])
+    assert result.success and min(result.x[:4]) >= 0 and excess(RAW, y, result.x, best) < 0.02
+
+
+def test_the_steps_include_a_1_norm():
+    """The columns are nearly orthogonal, so soft thresholding gives the optimum."""
+    scales = np.array([1e3, 1, 0.1, 30, 1])
+    best = np.maximum(np.array([1, 0.8, 0.6, 0.7, 0]) - 0.02 / scales, 0) / scales
+    result = fit(Z * scales, set="l1:lambda=0.02")
+    assert result.success and abs((result.x - best) * scales).max() < 0.1
+
+
+def test_a_gradient_may_fail_far_from_the_model():
+    def gradient(x, k):
+        assert abs(RAW[k] @ x).max() < 30
+        return RAW[k].T @ (RAW[k] @ x - Y[k])
+
+    result = p2popt.minimize(None, np.zeros(5), jac=sites_of(gradient), batch=BATCH, rounds=500)
+    assert result.success and excess(RAW, Y, result.x) < 0.02
+
+
+def test_standardised_columns_pay_a_twentieth_at_most():
+    result = fit(Z, rounds=300)
+    assert result.success and result.verdict.gradients <= 1.05 * 4 * 300
+
+
+@pytest.mark.parametrize("rounds", [1, 3, 10])
+@pytest.mark.parametrize("settings", [{}, {"step": 1e-4}, {"set": "ball:r=1"}])
+def test_a_short_run_is_trained_or_fails(rounds, settings):
+    best = np.array([1, 0.8, 0.6, 0.7, 0]) / 1.578 if "set" in settings else None
+    result = fit(Z, rounds=rounds, **settings)
+    assert not result.success or excess(Z, Y, result.x, best) < 0.05
+    assert result.success or result.verdict.reason == "round-limit"
+
+
+def test_a_stop_leaves_the_model_as_it_is_and_fails_if_it_is_untrained():
+    def stop(x):
+        raise StopIteration
+
+    result = fit(Z, callback=stop)
+    assert not result.success and excess(Z, Y, result.x) > 0.9
+
+
+def test_a_tolerance_of_0_asks_for_no_steps():
+    result = fit(Z, rounds=3, tolerance=0)
+    assert result.success and excess(Z, Y, result.x) > 0.9
+
+
+def loop(labels, sign, rounds):
+    sites = sites_of(lambda x, k: sign * Z[k].T @ (logistic(Z[k] @ x) - labels[k]))
+
+    def train(swarm, rank):
+        x, g = np.zeros(5), np.zeros(5)
+        with p2popt.Node(swarm, x, g) as node:
+            while node.next():
+                g[:] = sites[rank](x)
+        return node.verdict
+
+    return p2popt.simulate(NODES, rounds=rounds, batch=BATCH).run(train)
+
+
+@pytest.mark.parametrize("sign, rounds", [(-1, 100), (1, 5)])
+def test_a_loop_fails_if_its_gradient_has_not_shrunk(sign, rounds):
+    assert all(verdict.reason == "round-limit" for verdict in loop(LABELS, sign, rounds))
+
+
+@pytest.mark.parametrize("labels", [LABELS, Z[:, 0] > 0], ids=["overlapping", "separable"])
+def test_a_trained_loop_succeeds(labels):
+    assert all(verdict.success for verdict in loop(labels, 1, 100))
+
+
+def test_a_rare_feature_is_not_a_small_scale():
+    A = np.c_[Z, np.arange(ROWS) % 2000 < 4]
+    assert fit(A, start=np.linspace(-0.01, 0.01, 6), rounds=100).success
+
+
+def network(X, hidden, size, decay=0):
+    first = X.shape[1] * hidden
+
+    def gradient(x, k):
+        units = np.tanh(X[k] @ x[:first].reshape(-1, hidden))
+        errors = logistic(units @ x[first:]) - LABELS[k]
+        return np.r_[(X[k].T @ (np.outer(errors, x[first:]) * (1 - units**2))).ravel(), errors @ units] + decay * x
+
+    start = size * np.random.default_rng(0).normal(size=first + hidden)
+    return p2popt.minimize(None, start, jac=sites_of(gradient), batch=BATCH, rounds=300)
+
+
+@pytest.mark.parametrize("hidden, size, decay", [(16, 0.3, 0.015), (16, 0.3, 0.15), (16, 3, 0), (64, 0.3, 0)])
+def test_a_neural_network_succeeds(hidden, size, decay):
+    assert network(Z, hidden, size, decay).success
+
+
+def test_a_large_network_names_the_inputs_that_it_has_missed():
+    result = network(Z * [1e-5, 1, 1, 1, 1], 64, 0.3)
+    assert result.verdict.reason == "badly-scaled" and "rescale" in result.message
+    assert 0 <= min(result.verdict.diagnostics.suspect_entries) <= max(result.verdict.diagnostics.suspect_entries) < 64
