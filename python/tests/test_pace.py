@@ -58,6 +58,47 @@ def test_the_fast_nodes_do_not_pull_the_result(loop, method):
         assert report.local_steps == round(120 / seconds) and report.busy == pytest.approx(1)
 
 
+@pytest.mark.parametrize("settings", [{}, {"compressor": "qinf"}, {"step": 0.05}, {"method": "auto"}])
+def test_a_loop_with_exact_gradients_reaches_the_optimum(settings):
+    simulation = simulate(**settings)
+
+    def work(swarm, rank):
+        x, g = np.zeros(3), np.zeros(3)
+        node = p2popt.Node(swarm, x, g)
+        while node.next():
+            simulation.sleep(SECONDS[rank])
+            g[:] = gradient(x, rank)
+        return x, node.verdict
+
+    for x, verdict in simulation.run(work):
+        assert verdict.outcome == "converged" and x == pytest.approx(BEST, abs=1e-6)
+
+
+def test_minimize_reaches_the_optimum():
+    def work(swarm, rank):
+        def value(x):
+            return np.mean((TABLES[rank] @ x - LABELS[rank]) ** 2) / 2
+
+        return p2popt.minimize(value, np.zeros(3), jac=lambda x: gradient(x, rank), swarm=swarm)
+
+    for result in simulate(compute=0.1).run(work):
+        assert result.success and result.x == pytest.approx(BEST, abs=1e-6)
+
+
+def test_a_loop_with_minibatches_keeps_local_sgd():
+    def result(**settings):
+        def work(swarm, rank):
+            x, g = np.zeros(3), np.zeros(3)
+            node = p2popt.Node(swarm, x, g)
+            while node.next():
+                g[:] = gradient(x, rank)
+            return list(x)
+
+        return simulate(batch=8, step=0.1, compute=0.1, rounds=3, tolerance=0, **settings).run(work)
+
+    assert result() == result(method="local-sgd")
+
+
 @pytest.mark.parametrize("in_a_mean", [False, True])
 def test_a_fixed_number_of_steps_shows_the_wait(in_a_mean):
     """The fast nodes wait for the slow one, so they are busy for 0.05 / 0.2 of the time."""

@@ -118,7 +118,7 @@ START_TEST(automatic_steps_are_shortened_to_tau_steps)
 
     run(NULL, (const char *const[]){ "method=local-sgd", "topology=complete", "rounds=20", NULL });
     memcpy(fixed, out.x[0], sizeof fixed);
-    run(&unequal, KEYS("rounds=20"));
+    run(&unequal, KEYS("method=local-sgd", "rounds=20"));
     for (size_t i = 0; i < SWARM_DIM; i++)
         ck_assert_double_eq_tol(out.x[0][i], fixed[i], 0.1 * pull_of_the_fast_nodes());
 }
@@ -142,10 +142,20 @@ START_TEST(corrected_steps_reach_the_checked_tolerance)
 }
 END_TEST
 
-/* The default method has no such correction, and stays above this tolerance. */
+START_TEST(the_default_method_reaches_the_optimum)
+{
+    run(&unequal, KEYS(_i == 0 ? "topology=complete" : "compressor=qinf"));
+    for (size_t i = 0; i < NODES; i++) {
+        ck_assert_int_eq(out.end[i], P2P_END_TOLERANCE);
+        ck_assert_double_lt(distance_of(&out, i, NODES, NULL), 1e-6);
+    }
+}
+END_TEST
+
+/* Local SGD has no such correction, and stays above this tolerance. */
 START_TEST(an_error_floor_is_not_called_reached)
 {
-    run(&unequal, KEYS("tolerance=1e-8", "rounds=60"));
+    run(&unequal, KEYS("method=local-sgd", "tolerance=1e-8", "rounds=60"));
     ck_assert_double_gt(excess_of(&out, 0, NODES) / NODES, 1e-8);
     ck_assert_int_eq(out.end[0], P2P_END_ROUNDS);
 }
@@ -233,6 +243,7 @@ pace_suite(void)
     tcase_add_test(tc, long_steps_stay_between_the_optima);
     tcase_add_test(tc, automatic_steps_are_shortened_to_tau_steps);
     tcase_add_loop_test(tc, corrected_steps_reach_the_checked_tolerance, 0, sizeof exact / sizeof *exact);
+    tcase_add_loop_test(tc, the_default_method_reaches_the_optimum, 0, 2);
     tcase_add_test(tc, an_error_floor_is_not_called_reached);
     tcase_add_loop_test(tc, a_node_fails_and_rejoins, 0, 3);
     tcase_add_test(tc, a_stop_does_not_wait_for_the_end_of_the_round);
