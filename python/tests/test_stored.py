@@ -80,6 +80,17 @@ def test_the_scales_of_the_former_default_are_undone_for_the_present_one(tmp_pat
         assert distance(solution_in("again"), solution_in("runs/wide/result")) < 0.02
 
 
+@pytest.mark.parametrize("name, method", [("raw-default", ""), ("raw-adam", "--method adam:step=0.01 --batch 16")])
+def test_a_network_that_did_not_standardise_its_columns_keeps_its_predictions(name, method, tmp_path):
+    """Release 0.11.0 wrote these files with the same command. Its default method centred the columns."""
+    with stored.copy_of("0.11.0", tmp_path):
+        line = f"run --nodes 2 --data csv:label=y:narrow.csv --problem mlp:hidden=2,loss=squares {method} --rounds 50"
+        command(f"{line} --tolerance 0 --checkpoint runs/{name}/saved --resume --output again")
+        rows = columns_of("narrow.csv")[0][:, :-1]
+        old, new = (p2popt.load_model(f"{to}/model.json").predict(rows) for to in (f"runs/{name}/result", "again"))
+        assert distance(new - old.mean(), old - old.mean()) < 0.05
+
+
 @same_processor
 def test_a_checkpoint_of_other_rows_is_refused_and_stays(release):
     saved = {path: path.read_bytes() for path in Path("runs/scaled/saved").glob("*.checkpoint")}

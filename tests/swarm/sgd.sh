@@ -67,9 +67,6 @@ for problem in logistic softmax ridge poisson; do
 done
 check "also with cold" ignores_units logistic:lambda=1e-3 --method cold
 
-has_notice() { run --data customers.csv --problem mlp:hidden=2 --rounds 2 --tolerance 0; said run.log "a neural network learns best"; }
-check "a network on raw columns gets a notice" has_notice
-
 # The noise in the labels alone gives a loss of 1.7e7, and the best linear model has 5e7. The network must get about
 # halfway between them, which requires learning the product b c.
 regresses() {

@@ -156,7 +156,7 @@ take_solution(p2p_model *self, const p2p_problem *problem, const double *x, cons
     if (predicts)
         P2P_TRY(problem->vt->describe(problem, x, &self->predictor));
     if (predicts)
-        p2pi_predictor_unscale(&self->predictor, &schema);
+        p2pi_predictor_unscale(&self->predictor, problem);
     if (training->columns != NULL)
         P2P_TRY(name_columns(&schema, training->columns));
     self->document = p2pi_model_encode(&self->predictor, data != NULL ? &schema : NULL,

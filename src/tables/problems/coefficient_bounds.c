@@ -87,9 +87,14 @@ p2pi_coefficient_bounds_set(p2p_problem *self, const p2p_spec *method)
 
     if (is_set && is_linear && p2pi_prox_is_separable(&prox))
         return add_bounds(self, limits);
-    if (!is_set || !reports_other_units(self))
+    if (!is_set || (!reports_other_units(self) && self->inputs == NULL))
         return P2P_OK;
     p2pi_prox_format(&prox, set.s, sizeof set.s);
+    if (self->inputs != NULL)
+        return p2p_fail(P2P_EINVAL,
+                        "prox=%s would constrain the weights of the standardised columns, not those that the model "
+                        "reports: expected columns of order 1, which a network does not standardise",
+                        set.s);
     return p2p_fail(P2P_EINVAL,
                     "prox=%s would constrain the weights of the scaled columns, not those that the model reports: "
                     "expected %sunscaled data, as in csv:scale=none:FILE",

@@ -171,12 +171,8 @@ has_offsets(const p2pi_column_sizes *sizes)
     return offsets > OFFSETS_MIN;
 }
 
-/*
- * Returns the size of a column after its mean is subtracted. A constant column becomes empty. A column of 0 and 1
- * keeps its unit, however frequent the 1 is.
- */
-static p2pi_column_size
-centred_size(const p2pi_column_mean *m, p2pi_column_size size)
+p2pi_column_size
+p2pi_centred_size(const p2pi_column_mean *m, p2pi_column_size size)
 {
     const p2pi_column_size of_deviation = p2pi_column_size_of(m->variance, 1, 1);
     const bool is_indicator = fabs(m->mean * (1 - m->mean) - m->variance) < 1e-6 * m->variance;
@@ -217,7 +213,7 @@ choose_centred(p2p_problem *self, const column_set *raw)
         if (p2pi_problem_is_reference(self, m->feature)) /* its weight does not move the scores */
             continue;
         centres[count++] = (p2pi_centre){ m->feature, rounded_mean(m) };
-        columns.sizes.of[m->feature] = centred_size(m, raw->sizes.of[m->feature]);
+        columns.sizes.of[m->feature] = p2pi_centred_size(m, raw->sizes.of[m->feature]);
     }
     if ((scales = new_scales(self, &columns)) == NULL)
         return P2P_ENOMEM;
@@ -249,26 +245,19 @@ p2pi_column_scales_choose(p2p_problem *self, const p2pi_linear_shape *shape)
 }
 
 p2p_status
-p2pi_column_scales_centre_inputs(p2p_problem *self, size_t outputs)
+p2pi_column_scales_add_centres(p2p_problem *self, p2pi_scales *scales)
 {
     const p2pi_column_sizes *sizes = &self->data->whole->sizes;
-    p2pi_scales *scales;
     p2pi_centre *centres;
 
-    if (!p2pi_knows_all_rows(self) || !has_offsets(sizes))
+    if (!has_offsets(sizes))
         return P2P_OK;
-    scales = p2pi_arena_take(self->arena, sizeof *scales);
-    centres = p2pi_arena_array(self->arena, sizes->mean_count, sizeof *centres);
-    if (scales == NULL || centres == NULL)
+    if ((centres = p2pi_arena_array(self->arena, sizes->mean_count, sizeof *centres)) == NULL)
         return P2P_ENOMEM;
     for (size_t i = 0; i < sizes->mean_count; i++)
         centres[i] = (p2pi_centre){ sizes->means[i].feature, rounded_mean(&sizes->means[i]) };
-    *scales = (p2pi_scales){ .first = self->dim,
-                             .centres = centres,
-                             .centre_count = sizes->mean_count,
-                             .outputs = outputs,
-                             .features = self->data->rows.cols };
-    self->centred = scales;
+    scales->centres = centres;
+    scales->centre_count = sizes->mean_count;
     return P2P_OK;
 }
 

@@ -32,11 +32,13 @@ typedef struct {
  * of a neural network, have the factor 1. P2P_ENOMEM.
  */
 p2p_status p2pi_column_scales_choose(p2p_problem *self, const p2pi_linear_shape *shape);
+/** Give the scales of a network's first layer the means of the columns, unless they are all small. P2P_ENOMEM. */
+p2p_status p2pi_column_scales_add_centres(p2p_problem *self, p2pi_scales *scales);
 /**
- * Call this from `open` of a neural network, with the number of outputs of its first layer. It sets self->centred,
- * without scale factors. P2P_ENOMEM.
+ * Returns the size of a column after its mean is subtracted. A constant column becomes empty. A column of 0 and 1
+ * keeps its unit, however frequent the 1 is.
  */
-p2p_status p2pi_column_scales_centre_inputs(p2p_problem *self, size_t outputs);
+p2pi_column_size p2pi_centred_size(const p2pi_column_mean *m, p2pi_column_size size);
 /**
  * Returns true if the facts about all rows are equal at all nodes. A set that was made for other nodes may differ.
  */

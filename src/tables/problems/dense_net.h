@@ -19,6 +19,7 @@ typedef struct {
     double unit;             /* without classes: the output is multiplied by it first */
     double lambda;           /* lambda/2 |W|^2 of all layers */
     const p2pi_rows *rows;
+    const double *means, *factors; /* input k is (value - means[k]) factors[k]; NULL: the value itself */
     size_t most;
     void **a;   /* a[l], count + 1 of them: most x widths[l] doubles, what layer l - 1 gives; a[0] are rows */
     void *back; /* most x the largest of widths[1 ..]: what comes back from the layer above */

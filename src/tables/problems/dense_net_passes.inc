@@ -6,6 +6,27 @@ FN(bias)(const p2pi_net *net, size_t l, const REAL *weights)
     return weights + net->widths[l] * net->widths[l + 1];
 }
 
+/* The mean is subtracted in double precision, because a float may not resolve a column such as a timestamp. */
+static void
+FN(standardise)(const p2pi_net *net, size_t j, REAL *restrict out)
+{
+    const p2pi_rows *rows = net->rows;
+    const double *means = net->means, *factors = net->factors;
+
+    if (rows->columns == NULL) {
+        for (size_t k = 0; k < rows->cols; k++)
+            out[k] = (REAL)((rows->values[j * rows->cols + k] - means[k]) * factors[k]);
+        return;
+    }
+    for (size_t k = 0; k < rows->cols; k++)
+        out[k] = (REAL)(-means[k] * factors[k]);
+    for (size_t i = rows->starts[j]; i < rows->starts[j + 1]; i++) {
+        const size_t k = rows->columns[i];
+
+        out[k] = (REAL)((rows->values[i] - means[k]) * factors[k]);
+    }
+}
+
 /* The rows of a block, one after the other: a[0]. */
 static void
 FN(gather)(const p2pi_net *net, p2pi_pick pick)
@@ -16,6 +37,10 @@ FN(gather)(const p2pi_net *net, p2pi_pick pick)
     for (size_t i = 0; i < pick.count; i++, out += rows->cols) {
         const size_t j = p2pi_pick_at(&pick, i);
 
+        if (net->means != NULL) {
+            FN(standardise)(net, j, out);
+            continue;
+        }
         if (rows->columns == NULL) {
             const double *restrict row = rows->values + j * rows->cols;
 

@@ -12,6 +12,7 @@ libinternal_la_SOURCES += \
 	%D%/matfac.c \
 	%D%/matrix_games.c \
 	%D%/mlp.c \
+	%D%/network_inputs.c %D%/network_inputs.h \
 	%D%/predictor.c %D%/predictor.h \
 	%D%/problems.def \
 	%D%/random_network.c %D%/random_network.h \

@@ -6,6 +6,7 @@
  *
  * A regression multiplies its output by the standard deviation of the labels, and lambda by their variance. Another
  * unit of the label then only multiplies f by a constant, so that the initial weights and the penalty suit any unit.
+ * For the same reason, a_0 is standardised if the columns need it (network_inputs.h).
  *
  * Source: Glorot, Bengio, "Understanding the difficulty of training deep feedforward neural networks", AISTATS 2010.
  */
@@ -17,6 +18,7 @@
 #include "tables/problems/column_scales.h"
 #include "tables/problems/dense_net.h"
 #include "tables/problems/linear_losses.h"
+#include "tables/problems/network_inputs.h"
 
 #include <p2popt/random.h>
 
@@ -185,6 +187,24 @@ label_unit(const p2p_problem *self)
 }
 
 static p2p_status
+take_inputs(p2p_problem *self)
+{
+    p2pi_net *net = &((mlp *)self->state)->net;
+    double *means;
+
+    P2P_TRY(p2pi_inputs_choose(self, net->widths[1]));
+    if (self->inputs == NULL)
+        return P2P_OK;
+    if ((means = p2pi_arena_array(self->arena, net->widths[0], sizeof *means)) == NULL)
+        return P2P_ENOMEM;
+    for (size_t i = 0; i < self->inputs->centre_count; i++)
+        means[self->inputs->centres[i].feature] = self->inputs->centres[i].mean;
+    net->means = means;
+    net->factors = self->inputs->factors;
+    return P2P_OK;
+}
+
+static p2p_status
 mlp_open(p2p_problem *self)
 {
     mlp *s = self->state;
@@ -210,7 +230,7 @@ mlp_open(p2p_problem *self)
     }
     self->has_penalty = s->param.lambda > 0;
     P2P_TRY(take_buffer(self));
-    P2P_TRY(p2pi_column_scales_centre_inputs(self, s->net.widths[1]));
+    P2P_TRY(take_inputs(self));
     if (s->param.squares)
         return p2pi_best_constant_set(self, p2pi_mean_label(self->data) / s->net.unit);
     return p2pi_best_constant_of_classes(self, s->net.widths[s->net.count]);

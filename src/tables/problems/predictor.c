@@ -2,6 +2,7 @@
 #include "tables/problems/predictor.h"
 
 #include "core/base/fail.h"
+#include "core/problem/problems.h"
 #include "tables/data/dataset.h"
 
 #include <p2popt/internal/array.h>
@@ -84,9 +85,41 @@ unscale_range(p2p_array *arrays, size_t feature, const p2p_column *column)
     high[feature] = column->offset + column->scale * high[feature];
 }
 
-void
-p2pi_predictor_unscale(p2pi_predictor *self, const p2p_schema *schema)
+/* w (a - mean) factor + b = (w factor) a + (b - mean w factor) */
+static void
+unscale_inputs(p2p_array *arrays, const p2pi_scales *inputs)
 {
+    double *w = arrays[0].data, *b = arrays[1].data;
+
+    for (size_t k = 0; k < arrays[0].rows; k++, w += arrays[0].cols) {
+        for (size_t j = 0; j < arrays[0].cols; j++)
+            w[j] *= inputs->factors[j];
+        for (size_t i = 0; i < inputs->centre_count; i++)
+            b[k] -= inputs->centres[i].mean * w[inputs->centres[i].feature];
+    }
+}
+
+void
+p2pi_predictor_standardise(p2pi_predictor *self, const p2p_problem *problem)
+{
+    const p2pi_scales *inputs = problem->inputs;
+    double *w = self->arrays[0].data, *b = self->arrays[1].data;
+
+    for (size_t k = 0; inputs != NULL && k < self->arrays[0].rows; k++, w += inputs->features) {
+        for (size_t i = 0; i < inputs->centre_count; i++)
+            b[k] += inputs->centres[i].mean * w[inputs->centres[i].feature];
+        for (size_t j = 0; j < inputs->features; j++)
+            w[j] /= inputs->factors[j];
+    }
+}
+
+void
+p2pi_predictor_unscale(p2pi_predictor *self, const p2p_problem *problem)
+{
+    const p2p_schema *schema = &problem->data->schema;
+
+    if (problem->inputs != NULL)
+        unscale_inputs(self->arrays, problem->inputs);
     if (self->kind == P2P_MODEL_FACTORS) /* its features are indices */
         return;
     for (size_t c = 0, feature = 0; c < schema->column_count; c++)

@@ -35,7 +35,9 @@ void p2pi_predictor_classes(p2pi_predictor *self, const p2p_data *data, size_t c
 /** Set two classes, which the problem maps to -1 and +1 by label * scale + shift. */
 void p2pi_predictor_signs(p2pi_predictor *self, double scale, double shift);
 
-/** Make a predictor of scaled features one of the features in the units of the file. */
-void p2pi_predictor_unscale(p2pi_predictor *self, const p2p_schema *schema);
+/** Convert the problem's own predictor to one for the features in the units of the file. */
+void p2pi_predictor_unscale(p2pi_predictor *self, const p2p_problem *problem);
+/** Convert a first layer for the features of the problem's data set to one for its standardised inputs, if any. */
+void p2pi_predictor_standardise(p2pi_predictor *self, const p2p_problem *problem);
 
 #endif

@@ -178,7 +178,7 @@ moves_intercept(const separation_search *s, double largest)
     bool is_moved = true;
 
     if (s->problem->vt->describe(s->problem, s->direction, &model) == P2P_OK) {
-        p2pi_predictor_unscale(&model, &s->problem->data->schema);
+        p2pi_predictor_unscale(&model, s->problem);
         is_moved = fabs(*(const double *)model.arrays[1].data) >= PART_SHARE * largest;
     }
     p2pi_predictor_clear(&model);

@@ -118,6 +118,23 @@ START_TEST(the_point_predicts_like_the_model)
 }
 END_TEST
 
+/* A network standardises the unscaled ages itself, so the two tables give its x different meanings. */
+START_TEST(a_point_is_carried_between_scalings)
+{
+    static const char *const specs[] = { "csv:label=kind:t.csv", "csv:label=kind,scale=standard:t.csv" };
+    p2p_random random = p2p_random_open(1, 0, 0, P2P_STREAM_INIT);
+
+    open_fit(&before, "mlp:hidden=3,act=tanh", specs[_i], old_table);
+    p2p_random_normal(&random, before.x.dim, before.x.data);
+    open_fit(&after, "mlp:hidden=3,act=tanh", specs[_i], new_table);
+    ck_ok(p2pi_model_carry(before.problem, before.x.data, after.problem, after.x));
+    ck_ok(p2p_model_new(&before.model, before.problem, before.x.data));
+    ck_ok(p2p_model_new(&after.model, after.problem, after.x.data));
+    for (size_t row = 0; row < 3; row++)
+        ck_assert_double_eq_tol(margin(after.model, new_rows, row, 1), margin(before.model, new_rows, row, 1), 1e-12);
+}
+END_TEST
+
 /* The new label 0 sorts first, so the index of each old class rises by one. */
 START_TEST(a_new_class_moves_the_old_ones)
 {
@@ -171,6 +188,7 @@ model_point_suite(void)
     tcase_add_checked_fixture(tc, enter_folder, leave_folder);
     tcase_add_checked_fixture(tc, NULL, close_fits);
     tcase_add_loop_test(tc, the_point_predicts_like_the_model, 0, COUNT(pairs));
+    tcase_add_loop_test(tc, a_point_is_carried_between_scalings, 0, 2);
     tcase_add_test(tc, a_new_class_moves_the_old_ones);
     tcase_add_test(tc, a_column_that_is_gone_counts_as_its_mean);
     tcase_add_loop_test(tc, a_model_that_does_not_fit_is_refused, 0, COUNT(misfits));

@@ -118,7 +118,8 @@ add_problem(p2pi_hello *hello, const p2pi_node_state *node, const p2p_problem *p
 static p2p_status
 add_scales(p2pi_hello *hello, const p2pi_configuration *v, const p2p_problem *problem)
 {
-    const p2pi_scales *scales = p2pi_plan_constants(v, problem, 0).scales;
+    const bool has_inputs = problem != NULL && problem->inputs != NULL;
+    const p2pi_scales *scales = has_inputs ? problem->inputs : p2pi_plan_constants(v, problem, 0).scales;
     uint32_t sum = 0;
 
     /* The run does not rescale the columns. */

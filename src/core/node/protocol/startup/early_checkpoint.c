@@ -58,6 +58,7 @@ plan_of_writer(const p2pi_machine *self, const p2pi_stored_checkpoint *file, p2p
 p2p_status
 p2pi_early_checkpoint_model(const p2pi_machine *self, const p2pi_stored_checkpoint *file, p2p_vec x)
 {
+    const p2pi_scales *inputs = self->provider->problem->inputs;
     p2pi_planned_constants plan;
 
     P2P_TRY(join_chunks(file, x));
@@ -66,5 +67,10 @@ p2pi_early_checkpoint_model(const p2pi_machine *self, const p2pi_stored_checkpoi
     P2P_TRY(plan_of_writer(self, file, &plan));
     if (plan.scales != NULL)
         p2pi_scales_to_x(plan.scales, p2p_view_of(x), x);
+    /* These releases did not standardise the inputs of a network, but a method with scales did centre them. */
+    if (inputs != NULL && plan.scales != NULL)
+        p2pi_scales_divide(inputs->factors, p2p_view_of(x), x);
+    else if (inputs != NULL)
+        p2pi_scales_to_z(inputs, x);
     return P2P_OK;
 }

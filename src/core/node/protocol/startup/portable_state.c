@@ -177,6 +177,15 @@ fill_step_length(void *file, const char *name, void *data, size_t bytes)
     return P2P_OK;
 }
 
+/* An early release measured the distance in other variables if today's network standardises its inputs. */
+static bool
+has_step_length(const p2pi_machine *self, const p2pi_stored_checkpoint *file)
+{
+    if (file->format <= P2PI_EARLY_FORMAT_MAX && self->provider->problem->inputs != NULL)
+        return false;
+    return !p2pi_engine_traits_of(self->engine)->divided && p2pi_checkpoint_find(file, "length", 0).bytes > 0;
+}
+
 /* Each chunk of a divided vector has counted its own bits. */
 static p2pi_counts
 counts_in(const p2pi_stored_checkpoint *file)
@@ -217,7 +226,7 @@ read_all(p2pi_machine *self, const p2pi_stored_checkpoint *file)
     P2P_TRY(p2pi_model_transfer_keep(self->model_transfer, NULL, kept.bytes));
     p2pi_stored_part_copy(kept, p2pi_model_transfer_kept(self->model_transfer, &(size_t){ 0 }));
     P2P_TRY(read_own_state(self, file));
-    if (!p2pi_engine_traits_of(self->engine)->divided && p2pi_checkpoint_find(file, "length", 0).bytes > 0)
+    if (has_step_length(self, file))
         P2P_TRY(p2pi_engine_memory(self->engine, fill_step_length, (void *)file));
     return read_totals(self, file);
 }
