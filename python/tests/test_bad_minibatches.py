@@ -34,10 +34,6 @@ def excess(x, rows=X, labels=Y):
     return np.sum((rows @ x - labels) ** 2) / np.linalg.lstsq(rows, labels, rcond=None)[1][0] - 1
 
 
-def stop(_x):
-    raise StopIteration
-
-
 def counts(result):
     return result.verdict.diagnostics.skipped_gradients, result.verdict.diagnostics.clipped_gradients
 
@@ -78,7 +74,7 @@ def test_a_bad_minibatch_does_not_blind_the_final_check(factor, expected):
         return clean(x) * (factor if visits[x.tobytes()] == 5 else 1)
 
     result = train([gradient, site(1)], rounds=2)
-    assert result.verdict.diagnostics.trend in ("moving", "loss-falling") and counts(result) >= expected
+    assert result.verdict.diagnostics.trend in ("moving", "loss-falling") and counts(result) == expected
 
 
 @pytest.mark.parametrize("settings", [dict(batch=16), {}])

@@ -172,4 +172,6 @@ def test_a_neural_network_succeeds(hidden, size, decay):
 def test_a_large_network_names_the_inputs_that_it_has_missed():
     result = network(Z * [1e-5, 1, 1, 1, 1], 64, 0.3)
     assert result.verdict.reason == "badly-scaled" and "rescale" in result.message
-    assert 0 <= min(result.verdict.diagnostics.suspect_entries) <= max(result.verdict.diagnostics.suspect_entries) < 64
+    assert (
+        0 <= min(result.verdict.diagnostics.suspect_entries) <= max(result.verdict.diagnostics.suspect_entries) < 64
+    )

@@ -146,7 +146,6 @@ def kinked():
 REASONS = {
     "unbounded": (lambda: [(np.sum, np.ones_like)] * 2, {}),
     "no-improvement": (lambda: regression(batch=16), ENDINGS["training run whose loss rose"]),
-    "badly-scaled": (lambda: regression(ROWS * [1, 1, 1e-4], batch=16), dict(batch=16, rounds=100)),
     "not-certified": (regression, dict(max_byzantine=1, tolerance=1e-9, rounds=50)),
     "precision": (noisy, dict(batch=0, strong_convexity=0.1, tolerance=1e-13)),
     "stalled": (kinked, dict(rounds=2000)),

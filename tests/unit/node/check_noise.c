@@ -132,13 +132,14 @@ START_TEST(one_noisy_node_decides_for_all)
     enum {
         NOISE_TEST = 2,  /* gradients at x_0, which start-up compares (noise_test.h) */
         LOCAL_STEPS = 4, /* in each round, by default (noisy_acold.h) */
-        SLOPE_TEST = 16  /* at the final model, to see whether the loss still falls (slope_test.h) */
+        FINISH_MIN = 8   /* at the final model, to see whether the loss still falls (sgd_finish.h) */
     };
 
     task.exact = NODES - 1;
     start(NULL);
     ends_at(NULL);
-    ck_assert_uint_eq(task.calls[0], NOISE_TEST + LOCAL_STEPS * ROUNDS + SLOPE_TEST);
+    ck_assert_uint_ge(task.calls[0], NOISE_TEST + LOCAL_STEPS * ROUNDS + FINISH_MIN);
+    ck_assert_uint_eq(task.calls[0], task.calls[NODES - 1]);
 }
 END_TEST
 

@@ -86,7 +86,7 @@ scales_in(const p2pi_judge *self, const p2pi_terms_layout *layout)
 static p2p_vec
 samples_of(const p2pi_judge *self, p2pi_sampling_order order)
 {
-    if (order.draws == 0)
+    if (order.draws == 0 || self->samples.moments == NULL)
         return (p2p_vec){ 0 };
     if (order.is_profile)
         return (p2p_vec){ &self->samples.profile->sums, sizeof(p2pi_profile_sums) / sizeof(double), P2P_F64 };
