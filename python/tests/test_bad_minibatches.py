@@ -34,6 +34,10 @@ def excess(x, rows=X, labels=Y):
     return np.sum((rows @ x - labels) ** 2) / np.linalg.lstsq(rows, labels, rcond=None)[1][0] - 1
 
 
+def stop(_x):
+    raise StopIteration
+
+
 def counts(result):
     return result.verdict.diagnostics.skipped_gradients, result.verdict.diagnostics.clipped_gradients
 
@@ -70,8 +74,9 @@ def test_a_bad_minibatch_does_not_blind_the_final_check(factor, expected):
     visits, clean = collections.Counter(), site(0)
 
     def gradient(x):
+        is_first = max(visits.values(), default=0) < 5
         visits[x.tobytes()] += 1
-        return clean(x) * (factor if visits[x.tobytes()] == 5 else 1)
+        return clean(x) * (factor if is_first and visits[x.tobytes()] == 5 else 1)
 
     result = train([gradient, site(1)], rounds=2)
     assert result.verdict.diagnostics.trend in ("moving", "loss-falling") and counts(result) == expected

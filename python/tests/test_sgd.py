@@ -8,7 +8,6 @@ from pathlib import Path
 import numpy as np
 import p2popt
 import pytest
-from test_bad_minibatches import stop
 
 FASHION = Path(__file__).parents[2] / "share/data/fashion10k.csv.gz"
 rng = np.random.default_rng(0)
@@ -289,10 +288,10 @@ def test_the_prox_of_the_method_is_part_of_the_loss(start, method, has_risen):
 
 
 @pytest.mark.parametrize("nodes", [1, 4])
-@pytest.mark.parametrize("start, callback, is_steep", [(1, None, False), (8, stop, True)])
+@pytest.mark.parametrize("start, step, is_steep", [(1, None, False), (8, 1e-3, True)])
 @pytest.mark.slow
-def test_rare_features_under_a_penalty_are_not_steep(nodes, start, callback, is_steep):
-    """A ridge regression on 1000 indicators starts at its optimum, or at a multiple where it is stopped."""
+def test_rare_features_under_a_penalty_are_not_steep(nodes, start, step, is_steep):
+    """A ridge regression on 1000 indicators starts at its optimum, or at a multiple where it hardly moves."""
     rng, penalty = np.random.default_rng(1), 0.01
     rows = 1.0 * (rng.random((8000, 1000)) < 0.003)
     labels = rows @ rng.normal(size=1000) / np.sqrt(3) + rng.normal(size=8000)
@@ -302,6 +301,6 @@ def test_rare_features_under_a_penalty_are_not_steep(nodes, start, callback, is_
         k = rng.integers(8000, size=16)
         return rows[k].T @ (rows[k] @ x - labels[k]) / 16 + penalty * x
 
-    settings = dict(batch=16, rounds=200, tolerance=0, callback=callback)
+    settings = dict(batch=16, rounds=200, tolerance=0, **({"step": step} if step else {}))
     result = p2popt.minimize(None, start * best, jac=[gradient] * nodes, **settings)
-    assert (result.verdict.diagnostics.trend == "loss-falling") == is_steep
+    assert (result.verdict.diagnostics.trend != "none") == is_steep

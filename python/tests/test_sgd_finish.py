@@ -72,6 +72,26 @@ def test_members_of_a_swarm_take_the_same_steps():
     assert excess(RAW, Y, results[0].x) < 0.02
 
 
+@pytest.mark.parametrize("victim, request_number", [(0, 300), (2, 100), (2, 300)])
+def test_the_steps_continue_if_a_site_leaves(victim, request_number):
+    sites = squares(RAW, Y)
+
+    def train(swarm, rank):
+        x, g, requests = np.zeros(5), np.zeros(5), 0
+        with p2popt.Node(swarm, x, g) as node:
+            node._offer_losses()
+            while node.next():
+                g[:] = sites[rank](x)
+                requests += node.is_probe and node.round == 500
+                if (rank, requests) == (victim, request_number):
+                    return node.suspend()
+        return node.verdict.outcome, tuple(x)
+
+    results = p2popt.simulate(NODES, latency=0.02, batch=BATCH, rounds=500).run(train)
+    del results[victim]
+    assert len(set(results)) == 1 and results[0][0] == "partial" and excess(RAW, Y, results[0][1]) < 0.02
+
+
 @pytest.mark.parametrize("is_active", [False, True])
 def test_the_steps_respect_bounds(is_active):
     y = Y - 2 * Z[:, 0] * is_active

@@ -147,6 +147,15 @@ p2pi_scores_have_risen(const p2pi_scores *self)
                                p2pi_scores_mean(self, P2PI_SCORE_CONSTANT_VALUE));
 }
 
+bool
+p2pi_scores_are_under_way(const p2pi_scores *self)
+{
+    const double value = p2pi_scores_mean(self, P2PI_SCORE_VALUE);
+    const double gain = p2pi_scores_mean(self, P2PI_SCORE_START_VALUE) - value;
+
+    return gain > SIMILAR * fabs(value) && value - p2pi_scores_mean(self, P2PI_SCORE_VALUE_AHEAD) > gain / 2;
+}
+
 p2p_baseline
 p2pi_scores_no_better(const p2pi_scores *self, const p2p_problem *problem)
 {

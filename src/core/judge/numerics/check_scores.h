@@ -51,6 +51,8 @@ void p2pi_scores_add(p2pi_scores *self, const p2pi_scores *other);
 double p2pi_scores_mean(const p2pi_scores *self, int score);
 /** Returns true if the model is clearly worse than the initial point (p2pi_loss_has_risen). */
 bool p2pi_scores_have_risen(const p2pi_scores *self);
+/** Returns true if going as far again would gain half as much again, so that the model is less than half way. */
+bool p2pi_scores_are_under_way(const p2pi_scores *self);
 /** Returns the best constant prediction if the model fails to beat it, or the initial point if the loss has risen. */
 p2p_baseline p2pi_scores_no_better(const p2pi_scores *self, const p2p_problem *problem);
 
