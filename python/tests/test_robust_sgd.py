@@ -1,5 +1,7 @@
 """Robust SGD keeps a network useful while an attacker pushes it steadily along its flat directions."""
 
+import itertools
+
 import numpy as np
 import pytest
 
@@ -26,7 +28,7 @@ def held_out_loss(dtype):
     x0, push = random.normal(size=(2, (INPUTS + CLASSES) * HIDDEN)) * [[0.3], [1000]]
 
     def gradient(site):
-        batches = iter(np.random.default_rng(site).integers(site * ROWS, (site + 1) * ROWS, (2000, 8)))
+        batches = itertools.cycle(np.random.default_rng(site).integers(site * ROWS, (site + 1) * ROWS, (2000, 8)))
         return lambda x: loss_and_gradient(x, rows[batch := next(batches)], labels[batch])[1]
 
     jac = [lambda x: push, *map(gradient, range(1, SITES))]

@@ -86,7 +86,8 @@ p2p_verdict_lacks_check(const p2p_verdict_record *self)
     if (self->outcome != P2P_NOT_CONVERGED || self->no_better_than || self->is_unbounded || self->is_pooled)
         return 0;
     if (p2p_verdict_has_statistics(self))
-        return self->certificate == P2P_CERTIFICATE_VALID; /* but only for a loss ratio */
+        /* A valid certificate is then only a loss ratio. */
+        return self->certificate == P2P_CERTIFICATE_VALID && self->trend != P2P_TREND_LOSS_FALLING;
     return self->measure == P2P_MEASURE_NONE && self->trend == P2P_TREND_NONE;
 }
 

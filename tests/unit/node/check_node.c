@@ -27,6 +27,7 @@ Suite *noise_suite(void);
 Suite *sgd_faults_suite(void);
 Suite *plateau_suite(void);
 Suite *certificate_suite(void);
+Suite *site_samples_suite(void);
 Suite *sparse_certificate_suite(void);
 Suite *control_suite(void);
 Suite *sim_suite(void);
@@ -110,6 +111,7 @@ main(void)
         sketch_guards_suite(),
         faults_suite(),
         certificate_suite(),
+        site_samples_suite(),
         sparse_certificate_suite(),
     };
 

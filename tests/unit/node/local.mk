@@ -37,6 +37,7 @@ check_node_SOURCES = \
 	%D%/check_robust_columns.c \
 	%D%/check_robust_rules.c \
 	%D%/check_certificate.c \
+	%D%/check_site_samples.c \
 	%D%/check_sparse_certificate.c \
 	%D%/check_plateau.c \
 	%D%/check_second_order.c \
