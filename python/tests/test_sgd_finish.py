@@ -172,7 +172,27 @@ def test_a_rare_feature_is_not_a_small_scale():
     assert fit(A, start=np.linspace(-0.01, 0.01, 6), rounds=100).success
 
 
-def network(X, hidden, size, decay=0):
+@pytest.mark.parametrize("mean, reason", [(0, "none"), (50, "badly-scaled")])
+def test_many_columns_may_have_any_scale_but_need_centring(mean, reason):
+    X = np.random.default_rng(0).normal(size=(ROWS, 300))
+    A, y = np.c_[(X + mean) * np.geomspace(0.1, 100, 300), np.ones(ROWS)], X.sum(1) / 17 + Y / 4
+    result = fit(A, y, rounds=1000)
+    assert result.verdict.reason == reason and (mean or excess(A, y, result.x) < 0.02)
+
+
+def test_labels_far_from_zero_excuse_no_untrained_model():
+    y = Y + 1e4
+    sites = sites_of(lambda x, k: RAW[k].T @ np.clip(RAW[k] @ x - y[k], -1, 1))
+    result = p2popt.minimize(None, np.zeros(5), jac=sites, batch=BATCH, rounds=200)
+    assert not result.success or excess(RAW, y, result.x) < 0.05
+
+
+def test_a_built_in_model_that_is_less_than_half_way_fails():
+    outcomes = [p2popt.fit(Z[:, :4], LABELS, "logistic", batch=BATCH, rounds=rounds) for rounds in (10, 100)]
+    assert [result.verdict.success for result in outcomes] == [False, True]
+
+
+def network(X, hidden, size, decay=0, **settings):
     first = X.shape[1] * hidden
 
     def gradient(x, k):
@@ -181,12 +201,16 @@ def network(X, hidden, size, decay=0):
         return np.r_[(X[k].T @ (np.outer(errors, x[first:]) * (1 - units**2))).ravel(), errors @ units] + decay * x
 
     start = size * np.random.default_rng(0).normal(size=first + hidden)
-    return p2popt.minimize(None, start, jac=sites_of(gradient), batch=BATCH, rounds=300)
+    return p2popt.minimize(None, start, jac=sites_of(gradient), batch=BATCH, rounds=300, **settings)
 
 
 @pytest.mark.parametrize("hidden, size, decay", [(16, 0.3, 0.015), (16, 0.3, 0.15), (16, 3, 0), (64, 0.3, 0)])
 def test_a_neural_network_succeeds(hidden, size, decay):
     assert network(Z, hidden, size, decay).success
+
+
+def test_a_small_network_is_not_overfitted():
+    assert np.array_equal(network(Z, 16, 3).x, network(Z, 16, 3, tolerance=0).x)
 
 
 def test_a_large_network_names_the_inputs_that_it_has_missed():

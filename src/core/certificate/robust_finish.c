@@ -10,8 +10,6 @@
 #include <string.h>
 #include <sys/param.h>
 
-/* The budget is that of an ordinary run with as many rounds. */
-enum { GRADIENTS_PER_ROUND = 4 };
 /* Per row, and chosen empirically: the bias that an attacker left on standardised columns scored up to 0.02. */
 static const double STEEP_SCORE = 0.04;
 /* A site's covariance must have full rank by itself, because it serves to judge the other sites. */
@@ -65,10 +63,13 @@ p2pi_robust_finish_new(p2pi_arena *arena, p2pi_robust_finish_setup setup)
         self->rows = p2pi_arena_array(arena, setup.batch, sizeof *self->rows);
     if (p2pi_arena_status(arena) != P2P_OK)
         return NULL;
-    self->steps = p2pi_sgd_finish_new(arena, (p2pi_finish_setting){ .moments = self->moments,
-                                                                    .profile = self->profile,
-                                                                    .batch = batch_of(self),
-                                                                    .budget = GRADIENTS_PER_ROUND * setup.rounds });
+    /* Only the size may decide about a network, because a restarted site does not know the initial point. */
+    self->steps =
+        p2pi_sgd_finish_new(arena, (p2pi_finish_setting){ .moments = self->moments,
+                                                          .profile = self->profile,
+                                                          .batch = batch_of(self),
+                                                          .budget = P2PI_FINISH_DRAWS_PER_ROUND * setup.rounds,
+                                                          .may_be_network = dim > P2PI_TOY_DIM_MAX });
     return p2pi_arena_status(arena) == P2P_OK ? self : NULL;
 }
 

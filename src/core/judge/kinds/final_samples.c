@@ -3,8 +3,6 @@
 
 /* Above this dimension, the covariance would cost more traffic than the rounds. Only its diagonal is then used. */
 enum { COVARIANCE_DIM_MAX = 256 };
-/* The budget of the finish is that of the rounds with the usual local steps. */
-enum { GRADIENTS_PER_ROUND = 4 };
 
 void
 p2pi_samples_init(p2pi_judge *self)
@@ -21,12 +19,13 @@ p2pi_samples_init(p2pi_judge *self)
 }
 
 p2p_status
-p2pi_samples_order_first(p2pi_judge *self)
+p2pi_samples_order_first(p2pi_judge *self, bool may_be_network)
 {
     const p2pi_finish_setting setting = { .moments = self->samples.moments,
                                           .profile = self->samples.profile,
                                           .batch = p2pi_check_batch(self),
-                                          .budget = GRADIENTS_PER_ROUND * (double)self->facts.round };
+                                          .budget = P2PI_FINISH_DRAWS_PER_ROUND * (double)self->facts.round,
+                                          .may_be_network = may_be_network };
 
     if (self->samples.finish == NULL)
         self->samples.finish = p2pi_sgd_finish_new(self->arena, setting);

@@ -13,7 +13,7 @@
 /** Create the sums, if the problem is a user-defined minimisation. The arena reports a lack of memory. */
 void p2pi_samples_init(p2pi_judge *self);
 /** Root only. Order the first moments at the mean model in self->sum. P2P_ENOMEM. */
-p2p_status p2pi_samples_order_first(p2pi_judge *self);
+p2p_status p2pi_samples_order_first(p2pi_judge *self, bool may_be_network);
 /** Begin the sums that the request orders. Returns true if this site, which `draws` or not, needs a gradient. */
 bool p2pi_samples_begin(p2pi_judge *self, bool draws);
 /** Returns the point of that gradient. */

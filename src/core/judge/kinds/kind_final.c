@@ -319,7 +319,9 @@ choose_point(p2pi_judge *self)
     if (!self->facts.repeats)
         p2pi_proximal_finish_begin(self);
     P2P_TRY(p2pi_check_project_mean(self));
-    return takes_steps(self) ? p2pi_samples_order_first(self) : P2P_OK;
+    const bool may_be_network = self->dim > P2PI_TOY_DIM_MAX && may_be_neural_network(self);
+
+    return takes_steps(self) ? p2pi_samples_order_first(self, may_be_network) : P2P_OK;
 }
 
 /* The trend of the rounds accompanies each point that is scored. */
@@ -364,6 +366,18 @@ evaluate(p2pi_judge *self, bool has_copy, bool *counts)
     return P2P_OK;
 }
 
+/* Nearly all entries share the noise that has blinded the finish, so any of them serve as examples. */
+static p2pi_missed_entries
+first_noisy_entries(const p2pi_judge *self)
+{
+    p2pi_missed_entries entries = { 0 };
+
+    for (size_t k = 0; k < self->dim && entries.count < P2PI_NAMED_ENTRIES; k++)
+        if (p2pi_moments_covariance(self->samples.moments, k, k) > 0)
+            entries.at[entries.count++] = (uint32_t)k;
+    return entries;
+}
+
 /* The finish knows more than the trend, except about a network whose score it cannot lower. */
 static void
 judge_training(const p2pi_judge *self, p2pi_check_result *result)
@@ -377,7 +391,9 @@ judge_training(const p2pi_judge *self, p2pi_check_result *result)
         found = p2pi_sgd_finish_outcome(self->samples.finish);
     if (!found.has_tested)
         found.is_untrained = p2pi_trend_is_untrained(trend, sites);
-    if (!found.is_trusted && may_be_neural_network(self))
+    if (found.is_blind)
+        scores->missed = first_noisy_entries(self);
+    else if (!found.is_trusted && may_be_neural_network(self))
         scores->missed = p2pi_trend_missed(trend, sites, p2pi_check_batch(self), p2p_view_of(self->point));
     scores->of[P2PI_SCORE_TRAINING] = (p2pi_score){ found.is_untrained ? -1 : found.is_trusted, 1 };
     result->findings.unsolved = scores->missed.count > 0 ? scores->missed.at[0] + 1 : 0;

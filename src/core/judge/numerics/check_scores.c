@@ -48,15 +48,15 @@ value_on_line(p2p_problem *problem, p2p_view x, double t, p2p_vec work)
     return value_at(problem, p2p_view_of(work));
 }
 
-/* Evaluate the loss at the reference points that is_like_constant needs. */
+/* Evaluate the loss at the points with which the model is compared. */
 static void
 add_comparisons(p2pi_scores *self, p2p_problem *problem, p2p_view x, p2p_vec work)
 {
+    self->of[P2PI_SCORE_VALUE_AHEAD] = value_on_line(problem, x, 2, work);
     if (!p2pi_problem_constant_model(problem, work))
         return;
     self->of[P2PI_SCORE_CONSTANT_VALUE] = value_at(problem, p2p_view_of(work));
     self->of[P2PI_SCORE_VALUE_BEHIND] = value_on_line(problem, x, -1, work);
-    self->of[P2PI_SCORE_VALUE_AHEAD] = value_on_line(problem, x, 2, work);
 }
 
 p2pi_scores
@@ -153,7 +153,7 @@ p2pi_scores_are_under_way(const p2pi_scores *self)
     const double value = p2pi_scores_mean(self, P2PI_SCORE_VALUE);
     const double gain = p2pi_scores_mean(self, P2PI_SCORE_START_VALUE) - value;
 
-    return gain > SIMILAR * fabs(value) && value - p2pi_scores_mean(self, P2PI_SCORE_VALUE_AHEAD) > gain / 2;
+    return gain > 0 && value - p2pi_scores_mean(self, P2PI_SCORE_VALUE_AHEAD) > gain / 2;
 }
 
 p2p_baseline

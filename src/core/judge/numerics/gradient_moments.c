@@ -44,11 +44,32 @@ place_of(const p2pi_gradient_moments *self, size_t i, size_t k)
     return self->sums->numbers + self->dim + (self->has_matrix ? p2pi_triangle(i) : 0) + k;
 }
 
+/* The variances so far suffice as units, because a common factor does not change a cosine. */
+static double
+squared_cosine(const p2pi_gradient_moments *self, p2p_view g)
+{
+    double product = 0, previous = 0, present = 0;
+
+    for (size_t k = 0; k < self->dim; k++) {
+        const double deviation = p2p_vec_get(g, k) - self->own[k];
+        const double variance = *place_of(self, k, k) + deviation * deviation / self->draws;
+
+        if (variance == 0)
+            continue;
+        product += deviation * self->deviation[k] / variance;
+        previous += self->deviation[k] * self->deviation[k] / variance;
+        present += deviation * deviation / variance;
+    }
+    return product != 0 ? product * product / (previous * present) : 0;
+}
+
 bool
 p2pi_moments_take(p2pi_gradient_moments *self, p2p_view g, double weight)
 {
     const double n = ++self->taken, share = (n - 1) / n / (self->draws - 1);
 
+    if (!self->has_matrix && n > 2)
+        self->sums->alignments += squared_cosine(self, g) / (self->draws - 2);
     for (size_t i = 0; i < self->dim; i++) {
         double *row = place_of(self, i, 0);
 
@@ -86,6 +107,12 @@ p2pi_moments_covariance(const p2pi_gradient_moments *self, size_t i, size_t k)
     const double sum = i >= k ? *place_of(self, i, k) : *place_of(self, k, i);
 
     return sum * self->sums->sites / (self->sums->weight * self->sums->weight);
+}
+
+double
+p2pi_moments_alignment(const p2pi_gradient_moments *self)
+{
+    return self->sums->alignments / self->sums->sites;
 }
 
 double

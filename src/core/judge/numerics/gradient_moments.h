@@ -12,6 +12,7 @@
 /** They contain only doubles, which the sites add up. */
 typedef struct {
     double sites, weight;
+    double alignments;
     double numbers[]; /* the means, and then the variances or the lower triangle of the covariance, row by row */
 } p2pi_moment_sums;
 
@@ -36,6 +37,11 @@ bool p2pi_moments_take(p2pi_gradient_moments *self, p2p_view g, double weight);
 double p2pi_moments_count(const p2pi_gradient_moments *self);
 double p2pi_moments_mean(const p2pi_gradient_moments *self, size_t k);
 double p2pi_moments_covariance(const p2pi_gradient_moments *self, size_t i, size_t k);
+/**
+ * Without a matrix, returns the mean squared cosine between the noise of successive draws, with each entry in units of
+ * its own. It is 1 / dim for independent entries, and near 1 if all have the same noise. With a matrix, returns 0.
+ */
+double p2pi_moments_alignment(const p2pi_gradient_moments *self);
 /** Returns the standard deviation of g'v for one draw g. */
 double p2pi_moments_deviation_along(const p2pi_gradient_moments *self, p2p_view v);
 

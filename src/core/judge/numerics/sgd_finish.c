@@ -32,7 +32,12 @@ enum { SIGNIFICANT = 3 };
 enum { REACH = 4, SHIFTS_MAX = 8 };
 enum { PAIRS = 5 };
 /* In units of the standard deviation of g'x for one row: a negligible fall of the loss, and a short way to a limit. */
-static const double GAIN_MIN = 1e-3, NEARNESS = 2e-3;
+static const double GAIN_MIN = 1e-6, NEARNESS = 2e-3;
+/* So many negligible steps in a row end the finish. A network keeps steps that gain this share of the first unit. */
+enum { IDLE_STEPS_MAX = 3 };
+static const double NETWORK_GAIN_MIN = 0.25;
+/* Without a matrix, a higher alignment of the draws hides every slope but one. Means of 3 deviations give about this. */
+static const double ALIGNMENT_MAX = 0.6;
 
 struct p2pi_sgd_finish {
     p2pi_finish_setting setting;
@@ -43,9 +48,10 @@ struct p2pi_sgd_finish {
     p2pi_sampling_order order; /* whose sums are awaited */
     unsigned sums, steps;
     double spent;
-    double first_score, score, unit;
-    double gain;      /* of the latest steps, each counting half as much as the next */
-    bool is_retrying; /* the last search has failed */
+    double first_score, score, first_unit, unit;
+    double gain;         /* of all steps */
+    unsigned idle_steps; /* the latest ones, whose gain was negligible */
+    bool is_retrying;    /* the last search has failed */
     p2pi_finish_outcome outcome;
 
     /* The search along a direction. */
@@ -54,8 +60,8 @@ struct p2pi_sgd_finish {
     unsigned shifts;
     double best_gain; /* at `best`; 0: there is no such knot */
 
-    p2p_vec best;       /* the lowest verified point */
-    p2p_vec move, mean; /* the last step, which may be 0, and the mean gradient before it */
+    p2p_vec first, best; /* the model of SGD, and the lowest verified point */
+    p2p_vec move, mean;  /* the last step, which may be 0, and the mean gradient before it */
 };
 
 p2pi_sgd_finish *
@@ -64,7 +70,7 @@ p2pi_sgd_finish_new(p2pi_arena *arena, p2pi_finish_setting setting)
     p2p_problem *problem = setting.profile->problem;
     const size_t dim = problem->dim;
     p2pi_sgd_finish *self = p2pi_arena_take(arena, sizeof *self);
-    double *memory = p2pi_arena_array(arena, dim, (4 + 2 * PAIRS) * sizeof(double));
+    double *memory = p2pi_arena_array(arena, dim, (5 + 2 * PAIRS) * sizeof(double));
 
     if (self == NULL || memory == NULL)
         return NULL;
@@ -72,7 +78,8 @@ p2pi_sgd_finish_new(p2pi_arena *arena, p2pi_finish_setting setting)
 
     *self = (p2pi_sgd_finish){ .setting = setting,
                                .dim = dim,
-                               .pairs = { &self->head, p2pi_nth(first, 4), p2pi_nth(first, 4 + PAIRS), PAIRS },
+                               .pairs = { &self->head, p2pi_nth(first, 5), p2pi_nth(first, 5 + PAIRS), PAIRS },
+                               .first = { p2pi_nth(first, 4).data, dim, problem->type },
                                .best = { memory, dim, problem->type },
                                .direction = p2pi_nth(first, 1),
                                .move = p2pi_nth(first, 2),
@@ -139,12 +146,33 @@ order_profile(p2pi_sgd_finish *self, double draws, p2p_vec next)
     return place_order(self, draws, true);
 }
 
+static bool
+is_exhausted(const p2pi_sgd_finish *self)
+{
+    return self->sums + 2 > P2PI_FINISH_SUMS_MAX || (self->steps > 0 && self->spent >= self->setting.budget);
+}
+
 static p2pi_sampling_order
 end(p2pi_sgd_finish *self, p2p_vec next)
 {
-    self->outcome.is_trusted |= self->outcome.has_tested && (is_effective(self) || self->score < UNFINISHED_SCORE);
     p2p_vec_copy(next, p2p_view_of(self->best));
     return self->order = (p2pi_sampling_order){ 0 };
+}
+
+/* Ends although the mean gradient is significant. Test: test_a_small_network_is_not_overfitted. */
+static p2pi_sampling_order
+end_with_slope(p2pi_sgd_finish *self, p2p_vec next)
+{
+    const bool is_network = self->setting.may_be_network, is_idle = self->idle_steps == IDLE_STEPS_MAX;
+    const double score_max = is_effective(self) && !is_network ? UNFINISHED_SCORE : STEEP_SCORE;
+
+    if (is_network && !is_effective(self) && self->gain < NETWORK_GAIN_MIN * self->first_unit) {
+        p2p_vec_copy(self->best, p2p_view_of(self->first));
+        self->outcome.has_tested = false;
+    } else
+        self->outcome.is_untrained = is_exhausted(self) && self->idle_steps == 0 && self->score > score_max;
+    self->outcome.is_trusted = is_effective(self) || is_idle || self->score < UNFINISHED_SCORE;
+    return end(self, next);
 }
 
 /* Other sites have another loss, so the pairs are forgotten. */
@@ -231,12 +259,6 @@ has_slope(p2pi_sgd_finish *self)
            self->score > SCORE_MIN;
 }
 
-static bool
-is_exhausted(const p2pi_sgd_finish *self)
-{
-    return self->sums + 2 > P2PI_FINISH_SUMS_MAX || (self->steps > 0 && self->spent >= self->setting.budget);
-}
-
 /* Few draws suffice for a long step, but not to end the steps. */
 static p2pi_sampling_order
 take_moments(p2pi_sgd_finish *self, size_t sites, p2p_vec next)
@@ -247,21 +269,25 @@ take_moments(p2pi_sgd_finish *self, size_t sites, p2p_vec next)
     const bool is_significant = has_slope(self);
     const bool is_rough = self->steps > 0 && p2pi_moments_count(self->setting.moments) < USUAL_DRAWS;
 
-    self->first_score = fmax(self->first_score, self->steps == 0 ? self->score : 0);
+    if (self->steps == 0) {
+        self->first_score = self->score;
+        self->first_unit = self->unit;
+        p2p_vec_copy(self->first, base_of(self));
+    }
     self->outcome.has_tested |= self->test.rank > 0;
-    self->outcome.is_trusted = !is_significant && self->test.rank > 0;
+    self->outcome.is_blind =
+        p2pi_moments_alignment(self->setting.moments) - 1 / (double)self->test.rank > ALIGNMENT_MAX;
+    self->outcome.is_trusted = !is_significant && self->test.rank > 0 && !self->outcome.is_blind;
+    if (self->outcome.is_blind)
+        return end(self, next);
     if (!is_significant && is_rough && !is_exhausted(self)) {
         p2p_vec_copy(next, base_of(self));
         return order_moments(self, USUAL_DRAWS, sites);
     }
     if (!is_significant)
         return end(self, next);
-    if (is_exhausted(self)) {
-        const double score_max = is_effective(self) ? UNFINISHED_SCORE : STEEP_SCORE;
-
-        self->outcome.is_untrained = self->score > score_max && self->gain > GAIN_MIN * self->unit;
-        return end(self, next);
-    }
+    if (is_exhausted(self) || self->idle_steps == IDLE_STEPS_MAX)
+        return end_with_slope(self, next);
     learn_curvature(self);
     choose_direction(self);
     self->reach = REACH;
@@ -277,7 +303,8 @@ take_step(p2pi_sgd_finish *self, size_t sites, p2p_vec next)
 {
     for (size_t k = 0; k < self->dim; k++)
         p2p_vec_set(self->move, k, p2p_vec_get(p2p_view_of(self->best), k) - p2p_vec_get(base_of(self), k));
-    self->gain = self->gain / 2 + self->best_gain;
+    self->gain += self->best_gain;
+    self->idle_steps = self->best_gain < GAIN_MIN * self->unit ? self->idle_steps + 1 : 0;
     self->steps++;
     self->is_retrying = false;
     p2p_vec_copy(next, p2p_view_of(self->best));
@@ -291,7 +318,7 @@ give_up_direction(p2pi_sgd_finish *self, size_t sites, p2p_vec next)
     const bool has_hope = is_effective(self) || !p2pi_is_separable_minimisation(self->test.problem);
 
     if (self->is_retrying || !has_hope || is_exhausted(self))
-        return end(self, next);
+        return end_with_slope(self, next);
     self->is_retrying = true;
     self->head.count = 0;
     p2p_vec_copy(next, base_of(self));

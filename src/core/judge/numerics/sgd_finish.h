@@ -19,6 +19,10 @@
 
 /** Limits on the sums of one finish, and on the gradients that each site draws for one of them. */
 enum { P2PI_FINISH_SUMS_MAX = 64, P2PI_DRAWS_MAX = 2048 };
+/** The usual budget is that of the rounds with the usual local steps. */
+enum { P2PI_FINISH_DRAWS_PER_ROUND = 4 };
+/** Too few parameters for a useful neural network. */
+enum { P2PI_TOY_DIM_MAX = 16 };
 /** The minibatch size that is assumed if the application declares none. */
 enum { P2PI_ASSUMED_BATCH = 16 };
 
@@ -34,12 +38,14 @@ typedef struct {
     const p2pi_gradient_moments *moments;
     p2pi_loss_profile *profile; /* its problem must have no user-defined prox */
     double batch;
-    double budget; /* gradients at each site. The first step may exceed it */
+    double budget;       /* gradients at each site. The last step may exceed it */
+    bool may_be_network; /* steps that lower neither its score nor much of its loss only overfit it, and are undone */
 } p2pi_finish_setting;
 
 typedef struct {
     bool has_tested; /* all sites have drawn gradients, and these had noise */
     bool is_untrained;
+    bool is_blind;   /* the entries are so correlated that their variances alone can neither solve nor test them */
     bool is_trusted; /* the test has passed, or the steps have removed most of its score */
 } p2pi_finish_outcome;
 
