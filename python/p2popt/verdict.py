@@ -38,6 +38,7 @@ class Diagnostics:
     lbfgs_restart: bool  #: one node computed a restart point by L-BFGS steps on the summed gradients
     timing_dependent: bool  #: a slow link was bypassed, so another run may give different bits
     wrong_gradient: bool  #: the gradient of one of this process's nodes clearly disagrees with its objective
+    standard_error: float  #: of `optimality`, with the measure "sampled-residual"
 
     def ranks(self, *states: str) -> tuple[int, ...]:
         """Return the ranks whose `participation` is one of these states, as in ranks("missing")."""

@@ -127,10 +127,12 @@ def test_an_unbounded_program_does_not_overflow():
 
 
 def test_noise_needs_a_step_size():
+    """A loop that names its method gets no test for noise, so it must declare `batch` or set a step size."""
     draw = np.random.default_rng(0).normal
     game = games.Game(2, lambda x, rank: x - 1 + draw(size=3) / 10, np.zeros(3), (3,), games.distance_to([1, 1, 1]))
-    with pytest.raises(p2popt.InvalidArgument, match="two evaluations at the same point differ.*set a step size"):
+    with pytest.raises(p2popt.InvalidArgument, match="two evaluations at the same point differ.*set `batch`"):
         games.solve(game)
+    assert game.error(games.solve(game, batch=1)[1]) < 0.02
     assert game.error(games.solve(game, method="cold-vi:step=0.05", rounds=200, tolerance=0)[1]) < 0.1
 
 

@@ -71,7 +71,11 @@ def loop(swarm, rank, rounds=np.inf, **keywords):
 
 @pytest.mark.parametrize(
     "settings, kind",
-    [({}, "variational inequality"), ({"rounds": "unlimited"}, "minimisation"), ({"method": "cold"}, "minimisation")],
+    [
+        ({"method": "cold-vi"}, "variational inequality"),
+        ({"rounds": "unlimited"}, "minimisation"),
+        ({"method": "cold"}, "minimisation"),
+    ],
 )
 def test_the_advice_works_as_printed(settings, kind):
     def application(swarm, rank):

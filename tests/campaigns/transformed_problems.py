@@ -12,6 +12,7 @@ single precision that are large and slow enough for a descent attempt. Seeds fro
 of curve_fits.py, seeds from 4000000 the plateaus, saddles, wrong gradients and offsets of deceptive_problems.py,
 seeds from 5000000 the programs of programs_in_units.py, and seeds from 6000000 the quadratics of flat_quadratics.py.
 
+Seeds from 8000000 draw the games with minibatch operators of stochastic_games.py.
 Seeds from 9000000 draw user-defined SGD on columns with units from 1e-7 to 1e7, and seeds from 10000000 the
 correlated, heavy-tailed and constrained fits of minibatch_fits.py.
 
@@ -36,6 +37,7 @@ import flat_quadratics
 import minibatch_fits
 import numpy as np
 import programs_in_units
+import stochastic_games
 from scipy import optimize, sparse, special
 from scipy.sparse import linalg as sparse_linalg
 
@@ -106,6 +108,8 @@ SAMPLE += [590063, 590609, 592051]
 REQUIRED += [590481, 592639]
 # These run out of rounds if they idle at the noise level, or get no Newton attempt after the hand-over.
 REQUIRED += [592305, 592453, 592457, 592555, 592667]
+# Two stochastic games of each family.
+REQUIRED += [stochastic_games.FIRST_SEED + k for k in range(6)]
 SAMPLE += REQUIRED
 # The name, the loss and its slope, as functions of the scores and the labels.
 LOSSES = [
@@ -505,6 +509,8 @@ def family_of(seed):
         return minibatch_fits.FAMILY
     if seed >= FIRST_SGD_SEED:
         return minibatch_fit, ["scale", "shift", "sorted", "random start", "f32"]
+    if seed >= stochastic_games.FIRST_SEED:
+        return stochastic_games.FAMILIES[seed % len(stochastic_games.FAMILIES)]
     if seed >= FIRST_FLAT_SEED:
         return flat_quadratics.FAMILIES[seed % len(flat_quadratics.FAMILIES)]
     if seed >= FIRST_UNITS_SEED:

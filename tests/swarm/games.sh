@@ -146,4 +146,10 @@ on_its_way() {
 }
 stays_on_its_way() { on_its_way && on_its_way && said log "nothing left to do"; }
 check "a noisy game that ends on its way is no success when it resumes" stays_on_its_way
+
+has_sampled_residual() {
+    "$P2POPT" run --transport sim --nodes 2 --problem robust-ls --data sample:heart --batch 16 >log 2>&1 &&
+        said log "unchecked: sampled residual" && grep -q 'z - z\*| = 0\.[0-4]' log
+}
+check "a game with minibatches needs no step size, and reports its sampled residual" has_sampled_residual
 plan

@@ -37,7 +37,7 @@ typedef struct {
     p2p_measure measure;
     int has_checks; /* 1: periodic convergence checks decide the outcome */
     int is_pooled;  /* 1: `optimality` is not in `measure`, but the relative error of p2p_objective_check */
-    double optimality, tolerance, duality_gap, drift;
+    double optimality, tolerance, duality_gap, drift, standard_error;
     double objective, initial_objective;
     p2p_baseline no_better_than;
     p2p_stall stall;

@@ -24,6 +24,7 @@ libinternal_la_SOURCES += \
 	%D%/numerics/gradient_trend.c %D%/numerics/gradient_trend.h \
 	%D%/numerics/hotelling_test.c %D%/numerics/hotelling_test.h \
 	%D%/numerics/loss_profile.c %D%/numerics/loss_profile.h \
+	%D%/numerics/sampled_residual.c %D%/numerics/sampled_residual.h \
 	%D%/numerics/sgd_finish.c %D%/numerics/sgd_finish.h \
 	%D%/kinds/final_samples.c %D%/kinds/final_samples.h \
 	%D%/numerics/stopping_rules.c %D%/numerics/stopping_rules.h \

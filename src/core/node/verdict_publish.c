@@ -137,7 +137,8 @@ write_diagnostics(const p2p_verdict_record *self, const uint32_t *missing, p2p_d
                           .newton_restart = self->newton_restart,
                           .lbfgs_restart = self->lbfgs_restart,
                           .timing_dependent = self->timing_dependent,
-                          .wrong_gradient = self->wrong_gradient };
+                          .wrong_gradient = self->wrong_gradient,
+                          .standard_error = self->standard_error };
 
     for (size_t k = 0; k < d.suspect_count; k++)
         d.suspect_entries[k] = self->suspect_entries[k];

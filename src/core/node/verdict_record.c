@@ -38,7 +38,8 @@ p2p_measure_name(p2p_measure measure)
                                          "excess-loss-bound",
                                          "excess-loss-estimate",
                                          "loss-ratio-bound",
-                                         "suboptimality-estimate" };
+                                         "suboptimality-estimate",
+                                         "sampled-residual" };
 
     return NAME_IN(names, measure);
 }
@@ -99,6 +100,7 @@ p2p_verdict_none(void)
                                  .tolerance = NAN,
                                  .duality_gap = NAN,
                                  .drift = NAN,
+                                 .standard_error = NAN,
                                  .objective = NAN,
                                  .initial_objective = NAN,
                                  .seconds = NAN };

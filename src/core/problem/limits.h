@@ -98,4 +98,7 @@ p2p_status p2pi_prox_with_steps(p2p_problem *problem, const double *steps, doubl
  */
 bool p2pi_limits_release(const p2p_problem *problem, const double *x, const double *g, uint8_t *held);
 
+/** Replace each value by the mean over the entries that the prox couples, which need a common step size. */
+void p2pi_pool_coupled_entries(const p2p_problem *problem, double *values);
+
 #endif

@@ -22,7 +22,8 @@ diagnostics_json(const p2p_diagnostics *d, bool has_influence)
     for (size_t k = 0; k < d->suspect_count; k++)
         json_array_append_new(entries, index_json(d->suspect_entries[k]));
     /* clang-format off */
-    return json_pack("{s:o, s:o, s:I, s:o, s:o, s:o, s:o, s:o, s:s, s:s, s:o, s:s, s:s, s:I, s:I, s:b, s:b, s:b, s:b}",
+    return json_pack("{s:o, s:o, s:I, s:o, s:o, s:o, s:o, s:o, s:s, s:s, s:o, s:s, s:s, s:I, s:I, "
+                     "s:b, s:b, s:b, s:b, s:o}",
                      "participation", participation,
                      "influence", influence,
                      "round_limit", (json_int_t)d->round_limit,
@@ -41,7 +42,8 @@ diagnostics_json(const p2p_diagnostics *d, bool has_influence)
                      "newton_restart", d->newton_restart,
                      "lbfgs_restart", d->lbfgs_restart,
                      "timing_dependent", d->timing_dependent,
-                     "wrong_gradient", d->wrong_gradient);
+                     "wrong_gradient", d->wrong_gradient,
+                     "standard_error", json_number(d->standard_error));
     /* clang-format on */
 }
 

@@ -9,6 +9,8 @@ p2pi_samples_init(p2pi_judge *self)
 {
     const bool has_matrix = self->dim <= COVARIANCE_DIM_MAX && !self->values->is_first_order;
 
+    if (self->problem->flags & P2P_PROBLEM_VI)
+        self->samples.residual = p2pi_sampled_residual_new(self->arena, self->problem);
     if (p2pi_problem_is_built_in(self->problem) || (self->problem->flags & P2P_PROBLEM_VI))
         return;
     self->samples.trend = p2pi_trend_new(self->arena, self->problem);
@@ -57,6 +59,8 @@ p2pi_samples_point(const p2pi_judge *self)
 bool
 p2pi_samples_take(p2pi_judge *self, p2p_view g)
 {
+    if (self->samples.residual != NULL)
+        return p2pi_sampled_residual_take(self->samples.residual, g);
     return self->s->request.sampling.is_profile ? p2pi_profile_take(self->samples.profile, g)
                                                 : p2pi_moments_take(self->samples.moments, g, self->problem->weight);
 }

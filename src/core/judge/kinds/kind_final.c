@@ -54,10 +54,11 @@ p2pi_final_enable_evaluations(p2pi_judge *self, bool has_app_loop, bool may_step
     const size_t batch = (size_t)self->values->batch;
 
     self->flags |= has_app_loop ? P2PI_CHECKS_APP_LOOP : 0;
-    p2pi_check_allocate_vector(self, &self->final->start);
+    if (self->samples.residual == NULL)
+        p2pi_check_allocate_vector(self, &self->final->start);
     if (self->problem->samples > 0 && batch > 0)
         self->final->rows = p2pi_arena_array(self->arena, batch, sizeof *self->final->rows);
-    self->final->may_step = may_step && self->samples.moments != NULL;
+    self->final->may_step = may_step && (self->samples.moments != NULL || self->samples.residual != NULL);
     return p2pi_arena_status(self->arena);
 }
 
@@ -66,7 +67,9 @@ p2pi_final_note_start(p2pi_judge *self, p2p_view x)
 {
     if (self == NULL)
         return;
-    if (p2pi_problem_is_built_in(self->problem) && !(self->problem->flags & P2P_PROBLEM_VI))
+    if (self->samples.residual != NULL)
+        p2pi_sampled_residual_note_start(self->samples.residual, x);
+    else if (p2pi_problem_is_built_in(self->problem))
         self->final->start_loss = (p2pi_score){ p2pi_own_value(self->problem, x), self->problem->weight };
     if (self->final->start.data == NULL)
         return;
@@ -77,7 +80,10 @@ p2pi_final_note_start(p2pi_judge *self, p2p_view x)
 void
 p2pi_final_note_gradient(p2pi_judge *self, uint32_t round, p2p_view g)
 {
-    p2pi_trend_note(self->samples.trend, g, round, self->values->rounds);
+    if (self->samples.residual != NULL)
+        p2pi_sampled_residual_note(self->samples.residual, g, round, self->values->rounds);
+    else
+        p2pi_trend_note(self->samples.trend, g, round, self->values->rounds);
 }
 
 void
@@ -319,6 +325,12 @@ choose_point(p2pi_judge *self)
     if (!self->facts.repeats)
         p2pi_proximal_finish_begin(self);
     P2P_TRY(p2pi_check_project_mean(self));
+    if (self->samples.residual != NULL) {
+        const bool is_judged = self->final->may_step || p2pi_sampled_residual_has_notes(self->samples.residual);
+
+        self->s->request.sampling.draws = is_judged ? P2PI_RESIDUAL_DRAWS : 0;
+        return P2P_OK;
+    }
     const bool may_be_network = self->dim > P2PI_TOY_DIM_MAX && may_be_neural_network(self);
 
     return takes_steps(self) ? p2pi_samples_order_first(self, may_be_network) : P2P_OK;
@@ -343,6 +355,18 @@ evaluate_user_defined(p2pi_judge *self, bool counts)
     }
 }
 
+/* A game has no loss, and is only asked for its operator. */
+static void
+evaluate_game(p2pi_judge *self, bool counts)
+{
+    const unsigned draws = self->final->may_step ? self->s->request.sampling.draws : 0;
+
+    p2pi_sampled_residual_begin(self->samples.residual, counts, draws);
+    self->final->has_samples = counts && draws > 0;
+    self->final->question = SAMPLING;
+    self->sums.need = self->final->has_samples ? P2PI_NEEDS_POINT : P2PI_NEEDS_NOTHING;
+}
+
 /* Score the model on the local data, unless this site withholds its scores. */
 static p2p_status
 evaluate(p2pi_judge *self, bool has_copy, bool *counts)
@@ -350,6 +374,10 @@ evaluate(p2pi_judge *self, bool has_copy, bool *counts)
     (void)has_copy;
     self->final->scores = (p2pi_scores){ 0 };
     *counts = self->final->share.has_data;
+    if (self->samples.residual != NULL) {
+        evaluate_game(self, *counts);
+        return P2P_OK;
+    }
     if (!p2pi_problem_is_built_in(self->problem)) {
         evaluate_user_defined(self, *counts);
         return P2P_OK;
@@ -399,6 +427,18 @@ judge_training(const p2pi_judge *self, p2pi_check_result *result)
     result->findings.unsolved = scores->missed.count > 0 ? scores->missed.at[0] + 1 : 0;
 }
 
+static p2p_status
+judge_game(const p2pi_judge *self)
+{
+    p2pi_residual_estimate found;
+
+    P2P_TRY(p2pi_sampled_residual_estimate(self->samples.residual, (size_t)self->facts.contributors,
+                                           p2p_view_of(self->point), &found));
+    self->final->scores.of[P2PI_SCORE_RESIDUAL] = (p2pi_score){ found.value, 1 };
+    self->final->scores.of[P2PI_SCORE_RESIDUAL_ERROR] = (p2pi_score){ found.error, 1 };
+    return P2P_OK;
+}
+
 /* End the run (P2PI_ENDS_RUN), unless a finish needs another point. */
 static p2p_status
 conclude(p2pi_judge *self, p2pi_judgement *j)
@@ -411,6 +451,8 @@ conclude(p2pi_judge *self, p2pi_judgement *j)
         return P2P_OK;
     if (self->samples.trend != NULL)
         judge_training(self, &j->result);
+    if (self->samples.residual != NULL && self->s->request.sampling.draws > 0)
+        P2P_TRY(judge_game(self));
     j->result.nodes = (uint32_t)self->facts.contributors;
     j->result.flags = P2PI_ENDS_RUN;
     return P2P_OK;

@@ -20,7 +20,10 @@ enum {
     P2PI_SCORE_VALIDATION_LOSS,
     P2PI_SCORE_VALIDATION_ACCURACY,
     P2PI_SCORE_TRAINING, /* from the root. 1: the finish of SGD vouches for the model; -1: it is untrained */
-    P2PI_SCORES
+    P2PI_SCORES,
+    /* A game has no loss, so the root sends the estimate of sampled_residual.h in its place. */
+    P2PI_SCORE_RESIDUAL = P2PI_SCORE_VALUE_BEHIND,
+    P2PI_SCORE_RESIDUAL_ERROR = P2PI_SCORE_VALUE_AHEAD
 };
 
 enum { P2PI_NAMED_ENTRIES = 8 };

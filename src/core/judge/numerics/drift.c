@@ -134,7 +134,7 @@ end_block(const p2pi_drift *self, watched_entry *e, double entry)
  * Add the iterate after `round` of `limit` rounds to both tests. Late rounds are the second half of those observed.
  */
 void
-p2pi_drift_note(p2pi_drift *self, p2p_view x, uint32_t round, uint32_t limit)
+p2pi_drift_note(p2pi_drift *self, p2p_view x, uint32_t round, uint32_t limit, bool is_noisy_vi)
 {
     if (self->limit != limit)
         start_over(self, limit);
@@ -148,7 +148,8 @@ p2pi_drift_note(p2pi_drift *self, p2p_view x, uint32_t round, uint32_t limit)
 
     const uint32_t half = limit > self->first ? (limit - self->first) / 2 : 0;
     const bool is_late = round >= self->first + half;
-    const bool ends_block = is_late && self->late % MAX(1, half / BLOCKS) == 0;
+    const bool is_average = is_noisy_vi && round >= limit; /* it has replaced the iterate */
+    const bool ends_block = is_late && !is_average && self->late % MAX(1, half / BLOCKS) == 0;
     double distance = 0;
 
     for (size_t k = 0; k < self->count; k++) {
@@ -158,7 +159,8 @@ p2pi_drift_note(p2pi_drift *self, p2p_view x, uint32_t round, uint32_t limit)
         if (ends_block)
             end_block(self, &self->of[k], entry);
     }
-    note_distance(self, distance);
+    if (!is_noisy_vi || !is_late || ends_block)
+        note_distance(self, distance);
     self->blocks += ends_block && self->late > 0;
     self->late += is_late;
 }

@@ -8,7 +8,8 @@
  *
  * The *noise test*, for noisy variational inequalities, uses the method of batch means. It fires if some entry's mean
  * move per block far exceeds its standard error, whereas at the noise floor the moves cancel. Unlike the travel test,
- * it catches a run that slows down before it arrives.
+ * it catches a run that slows down before it arrives. It misses exponential growth, so such a run also takes the travel
+ * test, with blocks in place of rounds.
  *
  * A variational inequality tracks every entry separately, because noise in the others would hide its drift. The
  * travel test sums over the entries anyway, so a minimisation tracks groups of entries in bounded memory.
@@ -28,7 +29,7 @@ p2pi_drift *p2pi_drift_new(p2pi_arena *arena, size_t dim, bool is_vi);
 /** Returns the state to checkpoint. Without it, a finished run would pass both tests when resumed. */
 void *p2pi_drift_memory(p2pi_drift *self, size_t *bytes);
 /** Record the iterate after `round` completed rounds out of `limit`. */
-void p2pi_drift_note(p2pi_drift *self, p2p_view x, uint32_t round, uint32_t limit);
+void p2pi_drift_note(p2pi_drift *self, p2p_view x, uint32_t round, uint32_t limit, bool is_noisy_vi);
 
 /**
  * Return true if the iterate is still moving. A run too short to test counts as moving, unless its round limit

@@ -9,6 +9,7 @@
 #include "core/judge/numerics/check_schedule.h"
 #include "core/judge/numerics/check_sums.h"
 #include "core/judge/numerics/gradient_trend.h"
+#include "core/judge/numerics/sampled_residual.h"
 #include "core/judge/numerics/stopping_rules.h"
 #include "core/judge/numerics/walker.h"
 #include "core/judge/state/check_kind.h"
@@ -122,7 +123,8 @@ struct p2pi_judge {
         p2pi_gradient_trend *trend;
         p2pi_gradient_moments *moments; /* these two also need a problem that the finish suits */
         p2pi_loss_profile *profile;
-        p2pi_sgd_finish *finish; /* once this site has been the root */
+        p2pi_sgd_finish *finish;         /* once this site has been the root */
+        p2pi_sampled_residual *residual; /* in place of all these, for a variational inequality */
     } samples;
     struct {
         p2p_vec x;       /* per-node variables, copied with the iterate; empty unless the problem is coupled */

@@ -5,7 +5,7 @@
  *     budgets    of a coupled problem (core/problem/budget_sums.h)
  *     gradient   at an auxiliary point of the final check (proximal_finish.h), whose sums have no vector
  *     trend      of the final check (gradient_trend.h). It may be NaN or infinite, like the next part
- *     samples    the moments or the profile that the final check has ordered (sgd_finish.h)
+ *     samples    the moments or the profile that the final check has ordered (sgd_finish.h, sampled_residual.h)
  *     blocks     the sums for the residual, one p2pi_block_sums for each block of x (core/problem/residual.h)
  *     curvature  with its sketch (core/preconditioner/curvature/curvature_sums.h), or else the residual's scales
  *     jacobian   at an auxiliary point (core/preconditioner/jacobian/jacobian_sums.h)
@@ -86,6 +86,8 @@ scales_in(const p2pi_judge *self, const p2pi_terms_layout *layout)
 static p2p_vec
 samples_of(const p2pi_judge *self, p2pi_sampling_order order)
 {
+    if (order.draws > 0 && self->samples.residual != NULL)
+        return p2pi_sampled_residual_sums(self->samples.residual);
     if (order.draws == 0 || self->samples.moments == NULL)
         return (p2p_vec){ 0 };
     if (order.is_profile)
@@ -146,6 +148,8 @@ allows_samples(const p2pi_judge *self, const p2pi_point_request *request)
     const p2pi_sampling_order order = request->sampling;
     const bool is_plain = request->budget == 0 && request->walk.stage == P2PI_NO_WALK && !request->is_trip;
 
+    if (self->samples.residual != NULL)
+        return is_plain && !request->is_auxiliary && !order.is_profile && order.draws == P2PI_RESIDUAL_DRAWS;
     if (self->samples.moments == NULL || order.draws > P2PI_DRAWS_MAX || !is_plain)
         return false;
     return order.is_profile ? request->is_auxiliary : order.draws >= 2;
