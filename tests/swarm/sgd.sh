@@ -108,10 +108,10 @@ links_choose() {
 check "slow links get more local steps, and learn their price" links_choose
 few_nodes() { run --data sample:heart --batch 8 --nodes 4 --rounds 20 && said run.json "16 local steps save"; }
 check "few nodes learn that price too" few_nodes
-long_ring() { run $heart --nodes 16 --rounds 20 && said run.json local=4; }
+long_ring() { run $heart --nodes 16 --rounds 20 --tolerance 0 && said run.json local=4; }
 check "a long ring gets few" long_ring
 many_nodes() {
-    set -- --data sample:heart --batch 8 --rounds 20
+    set -- --data sample:heart --batch 8 --rounds 20 --tolerance 0
     run "$@" --nodes 16 && said run.json random-regular:degree=3 && said run.json local=4 &&
         run "$@" --nodes 9 && said run.json random-regular:degree=4
 }
