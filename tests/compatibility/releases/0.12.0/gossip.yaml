@@ -11,11 +11,11 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "6$&jTQUBi[kwd11=5PtU8L.>.Cb:GZVQC+uwZN[t"
-    signing-key: "Cv3Aqqer^nVTPwx2K@v.v$#W%.$a*2DE&LZPa:50"
+    key: "u9iL:[y:6NW8txsGW)Q:sjjeL*Jr1Cw]OT1e$g-K"
+    signing-key: "}r$5)Ldz?RVJ%owoOQsE@}sd@xMN+xA?:GY0m$-="
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "hx>oeOTRX+/VvoPd6$ooDhl>e8)P@O9VZIgdxyS3"
-    signing-key: "BEVB%(AFuR0)zq}F+taNr:$utS/6.=9.qqw)?&a5"
+    key: "h(-91%b0mdo/e?iz=$oN9{QnrdoA=QATK?=!&5)F"
+    signing-key: "fxC?}N%9j#kxfT&g9kvmZ1a*<s:dfmEB=/Y)jf@2"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "?2W92m4OP]Css7)i?[c.9U(l?>qw5}WAbE!s0n[I"
-    signing-key: "wBuN*tE1dtCcp/0Uf<^3)GRsoDQKO]v)(?R:wr*U"
+    key: "Bc}BNV.g[GCa976fjuTtbB)xjBBY}h}*4f8ao9iF"
+    signing-key: "1mVif9Gd!z)BXlA(g<Wv&ev%?EPfA9/8Q?G*e7la"

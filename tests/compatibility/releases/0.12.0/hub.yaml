@@ -13,8 +13,8 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "G{c}3F5FNHtFA&VB43=J:8M6m0u5MCF>yR*]2+=u"
-    signing-key: "yid^OQH{[m+b%k6Cg%aJ^+oWmOIQW9Wt9#xGiO3J"
+    key: "ne#2F}toLBK8.QR}*0oVcXwrVr3Fi+LY{!=]XgM4"
+    signing-key: "q166crkpxDqtGp>e$jjKJT.${(R/.h-km8WhR4QY"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "duT4]DyOO@apJy9AOhk:0$rNOY@wmdne)QZ/Sn-#"
-    signing-key: "/+4T!DbTmI=q7aVF}a9rXh1/IPJwG/k?arZe5zP/"
+    key: "-*&iUC2rkSN!caFVR3E-!S-+!fmdwJDG+rK-LSKo"
+    signing-key: "6t/W7[dkRwRPm5F3wq>18nrH)+>WI9(CF(EuDW[@"

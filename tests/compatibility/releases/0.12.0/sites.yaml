@@ -19,11 +19,11 @@ columns: |2
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "5?P^lt[2>yl7P4P@047$53m)G)?)0>phZ@@h*%y)"
-    signing-key: "LOR*Jr{fVeJYX5F1(Or!:Ihbd3HIcd4Z6M53=^<*"
+    key: "=GEg[xY24+GM]3f@S0K!8+<*xSF[imy^&:aE%Skh"
+    signing-key: "H^XHwsta!V=DG0hiEXZ-kL!wqQ:S4Q=.KZiv}O}q"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "+{.U2S3D{XyI#{Qzd4(*Fb4B9Y>$WYkHUQiW6)Q{"
-    signing-key: "p-G1P1d/i#QmKUm:/@K3MDJD)3q[+K3X!QbEmHiP"
+    key: "rnu:j4K!$Q1dOx%]hmQTSN}%Etyxg&P>&FyPkpY1"
+    signing-key: "y@DOv5RGEsRGn-l{5KMSjH}-3mP{y$6wDW0C&nLs"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "U0uE7!*Kuae*DI%rM6{2*$W$fx0/U^7.xKFCil<N"
-    signing-key: "(!ceq&^bEM6ll]#t=X8UeC71Awfk>U&bjy>)OK3R"
+    key: "I}X[QOKZonj.kd:%ha4SeffH-&o[&0nKFEV<Sw<J"
+    signing-key: "dIkTPM}MvOxuRbU)[-?nF%3O[%hEW?hl#VkfUT%v"

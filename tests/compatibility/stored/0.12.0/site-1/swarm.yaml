@@ -9,7 +9,7 @@ shard: "own"
 rounds: unlimited
 connect-timeout: 14 d
 max-nodes: 3
-admission-key: "Xfb=y:}!j+}$o1J/RPxGGm(+LK2rw1:#&iDoL{[v 631da33f23e7a8232a5d2400"
+admission-key: "0k-7SMxN5g{]3akD&!}pxA/!ZJ1Etu(#aY=B:FSm cdffe399b6753f6952cc2aba"
 
 # The columns that each site's data set must contain.
 columns: |2
@@ -23,9 +23,9 @@ columns: |2
 nodes:
   - name: "a"
     endpoint: "tcp://127.253.0.1:5600"
-    key: "]4n@8ys]4mAedRE8Q!.Ixl]oewgMMrWwm4HV)Nni"
-    signing-key: "Xfb=y:}!j+}$o1J/RPxGGm(+LK2rw1:#&iDoL{[v"
+    key: "k2uR^@.)>zlc#06YNr3d?</7lY$h(i)dLV^lqDuY"
+    signing-key: "0k-7SMxN5g{]3akD&!}pxA/!ZJ1Etu(#aY=B:FSm"
   - name: "b"
     endpoint: "tcp://127.253.0.1:5601"
-    key: "YOP[Q!MqJJXvtaHO+kkgIbXUt-)i49Ov6b:d!.Rl"
-    signing-key: "6Q<fcld>gW5F8jh?<pAyTIes:4OYT86cf5kvZ%O^"
+    key: "c{6kB=unlZ97!kQ/AO4*+l{+uSnN8^C(gwK^jA4h"
+    signing-key: "ay^9y2YkeZ6I1KLb?<8EJN?.-ngQxtRVM?DM70uA"

@@ -9,7 +9,7 @@ shard: "own"
 rounds: unlimited
 connect-timeout: 14 d
 max-nodes: 3
-admission-key: "Xfb=y:}!j+}$o1J/RPxGGm(+LK2rw1:#&iDoL{[v 631da33f23e7a8232a5d2400"
+admission-key: "0k-7SMxN5g{]3akD&!}pxA/!ZJ1Etu(#aY=B:FSm cdffe399b6753f6952cc2aba"
 
 # The columns that each site's data set must contain.
 columns: |2
@@ -23,13 +23,13 @@ columns: |2
 nodes:
   - name: "a"
     endpoint: "tcp://127.253.0.1:5600"
-    key: "]4n@8ys]4mAedRE8Q!.Ixl]oewgMMrWwm4HV)Nni"
-    signing-key: "Xfb=y:}!j+}$o1J/RPxGGm(+LK2rw1:#&iDoL{[v"
+    key: "k2uR^@.)>zlc#06YNr3d?</7lY$h(i)dLV^lqDuY"
+    signing-key: "0k-7SMxN5g{]3akD&!}pxA/!ZJ1Etu(#aY=B:FSm"
   - name: "b"
     endpoint: "tcp://127.253.0.1:5601"
-    key: "YOP[Q!MqJJXvtaHO+kkgIbXUt-)i49Ov6b:d!.Rl"
-    signing-key: "6Q<fcld>gW5F8jh?<pAyTIes:4OYT86cf5kvZ%O^"
+    key: "c{6kB=unlZ97!kQ/AO4*+l{+uSnN8^C(gwK^jA4h"
+    signing-key: "ay^9y2YkeZ6I1KLb?<8EJN?.-ngQxtRVM?DM70uA"
 
 # The signed peer records that filled or emptied seats. See p2popt-membership(7).
 cards: |
-  3d328fbbcc215b8906d32a9c7af792adaa438eab04be32f4d82ac649e97b312c258245b5b6a7e0dde4cd7b2c869a47c1b01c346aed9edee9e230934d8f874b00 2 1 }w*6kIBEo3j&EClm!VLGn{0>b!w^Z*B]rfiQJo]N wWdqk^vs-ZX09W{JXTElil3TF:Jub:&(5j5<O5[w tcp://127.253.0.1:5602 c
+  b88f79cb7766eae4117de7d1354d6c55c69bdd02f05ef71eed774de794ad9061b23b2fc24f6c3e5be63f0ac824e66c82806a3aaa88aad1b73750abeae9fdb509 2 1 t@:jU*aPv&Qa#gkl!6wkP}7rhGS^CQzE!5(SEw5% Qb^D-HT{nEaa:$w0&}rAgaR.=Y=b1>kbnb?w0/$E tcp://127.253.0.1:5602 c
