@@ -83,7 +83,9 @@ SAMPLE += [FIRST_UNITS_SEED + k for k in range(40, 52)]
 # right-hand sides are rounding noise.
 REQUIRED = [5000806, 5000880, 5000953, 5020572]
 # SGD with bounds, an L1 penalty, rare dummies and many columns.
-REQUIRED += [FIRST_HARD_SGD_SEED + k for k in (3, 19, 32)]
+REQUIRED += [FIRST_HARD_SGD_SEED + k for k in (3, 19, 32, 1048)]
+# SGD whose steps are still gaining when their budget ends.
+SAMPLE += [FIRST_HARD_SGD_SEED + 1003]
 # Curve fits that end on a plateau or in another valley without the initial scales, or without the probes of a step.
 REQUIRED += [FIRST_CURVE_SEED + k for k in (7, 16, 17, 25, 74, 168, 173, 199, 202, 208, 220, 231, 239, 280, 651, 890)]
 # Plateaus whose edge only an axis reaches, from which the rounds leap to another one, and a valley with a poor matrix.

@@ -20,6 +20,7 @@ p2pi_hotelling_init(p2pi_hotelling_test *self, p2pi_arena *arena, const p2p_prob
     double **const vectors[] = { &self->is_free, &self->gradient, &self->deviation, &self->whitened, &self->work };
 
     *self = (p2pi_hotelling_test){ .problem = problem, .moments = moments };
+    self->is_pinned = p2pi_arena_array(arena, dim, sizeof *self->is_pinned);
     self->order = p2pi_arena_array(arena, dim, sizeof *self->order);
     for (size_t i = 0; i < sizeof vectors / sizeof *vectors; i++)
         *vectors[i] = p2pi_arena_array(arena, dim, sizeof(double));
@@ -106,7 +107,7 @@ p2pi_hotelling_compute(p2pi_hotelling_test *self, p2p_view x, double nearness)
             const double deviation = sqrt(p2pi_moments_covariance(self->moments, k, k));
             const double x_k = p2pi_limits_snap(limits, p2p_vec_get(x, k), deviation > 0 ? nearness / deviation : 0);
 
-            if (p2pi_is_at_limit(limits, x_k) == takes_held)
+            if (p2pi_is_at_limit(limits, x_k) == takes_held && !self->is_pinned[k])
                 try_entry(self, k, x_k, deviation);
         }
 }

@@ -17,6 +17,7 @@
 typedef struct {
     const p2p_problem *problem;
     const p2pi_gradient_moments *moments;
+    bool *is_pinned;     /* the caller may leave entries out */
     size_t rank, *order; /* the entries in the test */
     double score;
     double *is_free;   /* 1 for those entries, and 0 for the others */

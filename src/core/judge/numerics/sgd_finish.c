@@ -7,6 +7,7 @@
 #include "core/problem/limits.h"
 
 #include <math.h>
+#include <string.h>
 #include <sys/param.h>
 
 /* ---- constants, chosen empirically with the SGD problems of transformed_problems.py */
@@ -31,11 +32,14 @@ enum { SIGNIFICANT = 3 };
 /* A profile ends at this multiple of the expected step, and moves to another range at most so often. */
 enum { REACH = 4, SHIFTS_MAX = 8 };
 enum { PAIRS = 5 };
+/* An entry is pinned if it meets a limit within this share of the expected step. That may block others in turn. */
+static const double PINNED_SHARE = 0.25;
+enum { PINNING_PASSES = 8 };
 /* In units of the standard deviation of g'x for one row: a negligible fall of the loss, and a short way to a limit. */
 static const double GAIN_MIN = 1e-6, NEARNESS = 2e-3;
-/* So many negligible steps in a row end the finish. A network keeps steps that gain this share of the first unit. */
+/* So many negligible steps in a row end the finish. A model that gains more units than the next constant is no trained network. */
 enum { IDLE_STEPS_MAX = 3 };
-static const double NETWORK_GAIN_MIN = 0.25;
+static const double NETWORK_GAIN_MAX = 0.25;
 /* Without a matrix, a higher alignment of the draws hides every slope but one. Means of 3 deviations give about this. */
 static const double ALIGNMENT_MAX = 0.6;
 
@@ -48,14 +52,14 @@ struct p2pi_sgd_finish {
     p2pi_sampling_order order; /* whose sums are awaited */
     unsigned sums, steps;
     double spent;
-    double first_score, score, first_unit, unit;
+    double first_score, score, unit;
     double gain;         /* of all steps */
     unsigned idle_steps; /* the latest ones, whose gain was negligible */
     bool is_retrying;    /* the last search has failed */
     p2pi_finish_outcome outcome;
 
     /* The search along a direction. */
-    p2p_vec direction;
+    p2p_vec direction, balance; /* the second is scratch */
     double reach, scale; /* the multiple of it at which the profile ends, and that of S^-1 in the initial matrix */
     unsigned shifts;
     double best_gain; /* at `best`; 0: there is no such knot */
@@ -70,7 +74,7 @@ p2pi_sgd_finish_new(p2pi_arena *arena, p2pi_finish_setting setting)
     p2p_problem *problem = setting.profile->problem;
     const size_t dim = problem->dim;
     p2pi_sgd_finish *self = p2pi_arena_take(arena, sizeof *self);
-    double *memory = p2pi_arena_array(arena, dim, (5 + 2 * PAIRS) * sizeof(double));
+    double *memory = p2pi_arena_array(arena, dim, (6 + 2 * PAIRS) * sizeof(double));
 
     if (self == NULL || memory == NULL)
         return NULL;
@@ -78,10 +82,11 @@ p2pi_sgd_finish_new(p2pi_arena *arena, p2pi_finish_setting setting)
 
     *self = (p2pi_sgd_finish){ .setting = setting,
                                .dim = dim,
-                               .pairs = { &self->head, p2pi_nth(first, 5), p2pi_nth(first, 5 + PAIRS), PAIRS },
+                               .pairs = { &self->head, p2pi_nth(first, 6), p2pi_nth(first, 6 + PAIRS), PAIRS },
                                .first = { p2pi_nth(first, 4).data, dim, problem->type },
                                .best = { memory, dim, problem->type },
                                .direction = p2pi_nth(first, 1),
+                               .balance = p2pi_nth(first, 5),
                                .move = p2pi_nth(first, 2),
                                .mean = p2pi_nth(first, 3) };
     p2pi_hotelling_init(&self->test, arena, problem, setting.moments);
@@ -163,14 +168,15 @@ end(p2pi_sgd_finish *self, p2p_vec next)
 static p2pi_sampling_order
 end_with_slope(p2pi_sgd_finish *self, p2p_vec next)
 {
-    const bool is_network = self->setting.may_be_network, is_idle = self->idle_steps == IDLE_STEPS_MAX;
-    const double score_max = is_effective(self) && !is_network ? UNFINISHED_SCORE : STEEP_SCORE;
+    const bool is_network = self->setting.may_be_network && self->gain < NETWORK_GAIN_MAX * self->unit;
+    const bool is_idle = self->idle_steps == IDLE_STEPS_MAX, has_gained = self->steps > 0 && self->idle_steps == 0;
+    const bool is_unfinished = is_exhausted(self) && is_effective(self) && !is_network;
 
-    if (is_network && !is_effective(self) && self->gain < NETWORK_GAIN_MIN * self->first_unit) {
+    if (is_network && !is_effective(self)) {
         p2p_vec_copy(self->best, p2p_view_of(self->first));
         self->outcome.has_tested = false;
     } else
-        self->outcome.is_untrained = is_exhausted(self) && self->idle_steps == 0 && self->score > score_max;
+        self->outcome.is_untrained = has_gained && self->score > (is_unfinished ? UNFINISHED_SCORE : STEEP_SCORE);
     self->outcome.is_trusted = is_effective(self) || is_idle || self->score < UNFINISHED_SCORE;
     return end(self, next);
 }
@@ -233,6 +239,52 @@ initial_scale(p2pi_sgd_finish *self)
     return isnormal(scale) ? scale : 2 * self->unit / self->setting.batch;
 }
 
+/*
+ * Returns true if the direction leads further entries into their limits at once. Their moves there are noted in
+ * self->move, and they leave the test.
+ */
+static bool
+pin_entries(p2pi_sgd_finish *self)
+{
+    const double *direction = self->direction.data;
+    bool has_pinned = false;
+
+    for (size_t k = 0; k < self->dim; k++) {
+        const p2pi_limits limits = p2pi_limits_of(self->test.problem, k);
+        const double x_k = p2p_vec_get(base_of(self), k), y_k = x_k + PINNED_SHARE * direction[k];
+        const double stop = p2pi_clip(limits.l1 > 0 && x_k * y_k < 0 ? 0 : y_k, limits.lower, limits.upper);
+
+        if (stop == y_k || self->test.is_free[k] == 0)
+            continue;
+        p2p_vec_set(self->move, k, stop - x_k);
+        self->test.is_pinned[k] = has_pinned = true;
+    }
+    return has_pinned;
+}
+
+/*
+ * With the moves p of the pinned entries, the quadratic model gives the others the gradient m + H p, where H is about
+ * S / scale. Otherwise the intercept would still balance the full moves of entries with a large mean.
+ * Test: seed 10001048 of transformed_problems.py.
+ */
+static void
+solve_for_direction(p2pi_sgd_finish *self)
+{
+    double *direction = self->direction.data, *balance = self->balance.data;
+    const double *move = self->move.data;
+
+    p2p_vec_zero(self->balance);
+    for (size_t k = 0; k < self->dim; k++) {
+        direction[k] = -self->test.gradient[k];
+        for (size_t i = 0; move[k] != 0 && self->setting.moments->has_matrix && i < self->dim; i++)
+            balance[i] += p2pi_moments_covariance(self->setting.moments, i, k) * move[k];
+    }
+    p2pi_pairs_apply(&self->pairs, self->test.is_free, apply_initial_matrix, self, self->direction);
+    p2pi_hotelling_solve(&self->test, balance);
+    p2pi_add(self->direction, -1, self->balance);
+    p2pi_add(self->direction, 1, self->move);
+}
+
 /* Only the plain gradient stays a direction of descent when it is projected onto a ball or a simplex. */
 static void
 choose_direction(p2pi_sgd_finish *self)
@@ -240,11 +292,19 @@ choose_direction(p2pi_sgd_finish *self)
     const p2p_view gradient = view(self->dim, self->test.gradient);
 
     self->scale = initial_scale(self);
-    p2p_vec_combine(self->direction, -1, gradient, 0, gradient);
-    if (self->is_retrying && !p2pi_is_separable_minimisation(self->test.problem))
-        p2p_vec_scale(self->direction, self->scale * self->test.score / p2p_vec_dot(gradient, gradient));
-    else
-        p2pi_pairs_apply(&self->pairs, self->test.is_free, apply_initial_matrix, self, self->direction);
+    if (self->is_retrying && !p2pi_is_separable_minimisation(self->test.problem)) {
+        const double step = self->scale * self->test.score / p2p_vec_dot(gradient, gradient);
+
+        p2p_vec_combine(self->direction, -step, gradient, 0, gradient);
+        return;
+    }
+    solve_for_direction(self);
+    for (unsigned pass = 0; pass < PINNING_PASSES && pin_entries(self); pass++) {
+        p2pi_hotelling_compute(&self->test, base_of(self), NEARNESS * self->unit);
+        solve_for_direction(self);
+    }
+    memset(self->test.is_pinned, 0, self->dim * sizeof *self->test.is_pinned);
+    p2p_vec_zero(self->move);
 }
 
 /* ---- the moments */
@@ -271,7 +331,6 @@ take_moments(p2pi_sgd_finish *self, size_t sites, p2p_vec next)
 
     if (self->steps == 0) {
         self->first_score = self->score;
-        self->first_unit = self->unit;
         p2p_vec_copy(self->first, base_of(self));
     }
     self->outcome.has_tested |= self->test.rank > 0;
@@ -311,11 +370,12 @@ take_step(p2pi_sgd_finish *self, size_t sites, p2p_vec next)
     return order_moments(self, draws_after_step(self), sites);
 }
 
-/* Noise may have spoilt the direction. If the steps have helped so far, it is measured once more, and without pairs. */
+/* Noise may have spoilt the direction. It is measured once more, and without pairs, except for a trained network. */
 static p2pi_sampling_order
 give_up_direction(p2pi_sgd_finish *self, size_t sites, p2p_vec next)
 {
-    const bool has_hope = is_effective(self) || !p2pi_is_separable_minimisation(self->test.problem);
+    const bool has_hope =
+        !self->setting.may_be_network || is_effective(self) || !p2pi_is_separable_minimisation(self->test.problem);
 
     if (self->is_retrying || !has_hope || is_exhausted(self))
         return end_with_slope(self, next);
