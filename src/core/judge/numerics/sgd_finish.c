@@ -1,4 +1,7 @@
-/* Chooses the sums and the steps of the finish (sgd_finish.h). Scores are per row of a minibatch. */
+/*
+ * Chooses the sums and the steps of the finish (sgd_finish.h). Scores are per row of a minibatch. The *unit* of the loss
+ * is the standard deviation of g'x for one row, which needs no objective, but grows with an offset of the labels.
+ */
 #include "core/judge/numerics/sgd_finish.h"
 
 #include "core/base/numeric/double_vectors.h"
@@ -24,9 +27,10 @@ static const double FIRST_SHARE = 0.04;
 enum { CAREFUL_DRAWS = 1024 };
 /* A lower score is not worth a step. At the steep one, a better model would remove about a tenth of the loss. */
 static const double SCORE_MIN = 1e-3, STEEP_SCORE = 0.1;
-/* The steps are effective once they have divided the score by this. A score above the second constant then matters. */
+/* The steps are effective once they have divided the score by this. */
 enum { EFFECTIVE_FACTOR = 4 };
-static const double UNFINISHED_SCORE = 0.02;
+/* If the budget ends after an effective step that has gained so many units, even this score is too high. */
+static const double UNFINISHED_GAIN = 1e-3, UNFINISHED_SCORE = 0.02;
 /* A change of the loss counts above so many standard errors. */
 enum { SIGNIFICANT = 3 };
 /* A profile ends at this multiple of the expected step, and moves to another range at most so often. */
@@ -35,7 +39,7 @@ enum { PAIRS = 5 };
 /* An entry is pinned if it meets a limit within this share of the expected step. That may block others in turn. */
 static const double PINNED_SHARE = 0.25;
 enum { PINNING_PASSES = 8 };
-/* In units of the standard deviation of g'x for one row: a negligible fall of the loss, and a short way to a limit. */
+/* In units: a negligible fall of the loss, and a short way to a limit. */
 static const double GAIN_MIN = 1e-6, NEARNESS = 2e-3;
 /* So many negligible steps in a row end the finish. A model that gains more units than the next constant is no trained network. */
 enum { IDLE_STEPS_MAX = 3 };
@@ -53,9 +57,9 @@ struct p2pi_sgd_finish {
     unsigned sums, steps;
     double spent;
     double first_score, score, unit;
-    double gain;         /* of all steps */
-    unsigned idle_steps; /* the latest ones, whose gain was negligible */
-    bool is_retrying;    /* the last search has failed */
+    double gain, last_gain; /* of all steps, and of the latest */
+    unsigned idle_steps;    /* the latest ones, whose gain was negligible */
+    bool is_retrying;       /* the last search has failed */
     p2pi_finish_outcome outcome;
 
     /* The search along a direction. */
@@ -170,7 +174,8 @@ end_with_slope(p2pi_sgd_finish *self, p2p_vec next)
 {
     const bool is_network = self->setting.may_be_network && self->gain < NETWORK_GAIN_MAX * self->unit;
     const bool is_idle = self->idle_steps == IDLE_STEPS_MAX, has_gained = self->steps > 0 && self->idle_steps == 0;
-    const bool is_unfinished = is_exhausted(self) && is_effective(self) && !is_network;
+    const bool gains_much = is_effective(self) && self->last_gain > UNFINISHED_GAIN * self->unit;
+    const bool is_unfinished = is_exhausted(self) && gains_much && !is_network;
 
     if (is_network && !is_effective(self)) {
         p2p_vec_copy(self->best, p2p_view_of(self->first));
@@ -363,6 +368,7 @@ take_step(p2pi_sgd_finish *self, size_t sites, p2p_vec next)
     for (size_t k = 0; k < self->dim; k++)
         p2p_vec_set(self->move, k, p2p_vec_get(p2p_view_of(self->best), k) - p2p_vec_get(base_of(self), k));
     self->gain += self->best_gain;
+    self->last_gain = self->best_gain;
     self->idle_steps = self->best_gain < GAIN_MIN * self->unit ? self->idle_steps + 1 : 0;
     self->steps++;
     self->is_retrying = false;

@@ -7,7 +7,7 @@
  * 3. Measure the loss along it (loss_profile.h), and go to its lowest knot, provided that the fall is significant.
  *
  * A false alarm in 1 thus costs gradients, but no accuracy. The score alone never fails a run, because that of a good
- * neural network stays high. The model is *untrained* only if the budget ends while the steps still gain.
+ * neural network stays high. The model is *untrained* only if the score is still steep after a step that has gained.
  *
  * This file only decides, from complete sums. Tests: python/tests/test_sgd_finish.py.
  */
