@@ -150,7 +150,7 @@ on_report(void *user, const p2p_report *report)
     o->seconds[rank] = report->statistics->seconds;
     o->local_steps[rank] = report->statistics->local_steps;
     o->busy[rank] = report->statistics->busy;
-    for (size_t i = 0; i < SWARM_DIM; i++)
+    for (size_t i = 0; i < SWARM_DIM && i < report->x.dim; i++)
         o->x[rank][i] = p2p_vec_get(report->x, i);
 }
 
