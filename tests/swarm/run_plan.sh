@@ -60,6 +60,9 @@ is_refused_or_runs() {
     esac
 }
 
+refuses_batch() { ! init --batch 16 --problem "$1" && said init.log "has no samples to draw from"; }
+check "init refuses a batch for a built-in problem without samples" refuses_batch quadratic
+
 refused=0
 set -- "--max-byzantine 1" "--straggler-timeout auto" "--max-nodes 6" "--rounds unlimited" "--min-nodes 3" "--round-duration 10ms" "--batch 16" \
     "--method cold:schedule=inv,slope=100" "$game"
