@@ -43,6 +43,7 @@ enum { SEED = 2 };
 static const double SLOW_DELAY = 1; /* seconds, which is 20 times the latency of the other links */
 /* The relative error of a warm start, and an empirical limit after the first round, which a cold start exceeds. */
 static const double WARM_ERROR = 0.05, WARM_ERROR_MAX = 0.4;
+static const double UNTRAINED_ERROR = 0.3; /* SGD may fail only with a larger relative error */
 static const p2p_sim_links faults = { .churn = 6, .churn_every = 0.5, .churn_for = 1 };
 
 typedef struct {
@@ -52,6 +53,7 @@ typedef struct {
     size_t models;              /* published in continuous mode since the node started */
     p2p_verdict_record verdict; /* of the latest such model, or else of the run */
     p2p_end end;
+    double error;   /* the largest relative error of its last point */
     size_t rounds;  /* completed since the node started */
     size_t batches; /* minibatch gradients since the node started */
 } site;
@@ -227,6 +229,7 @@ on_report(void *user, const p2p_report *report)
     judge_result(report);
     s->has_ended = true;
     s->end = report->end;
+    s->error = report->x.dim == trial.dim ? largest_relative_error(report->x) : NAN;
     if (s->models == 0)
         s->verdict = p2p_report_record(report);
 }
@@ -423,7 +426,10 @@ expect_effects(const site *s)
     ck_assert(v->newton_restart || !has_without(SPARSE, ROBUST | SKIPS));
     ck_assert_int_eq(v->timing_dependent != 0, has_without(SLOW_LINK, SCHEDULE | ROBUST | CONTINUOUS));
     ck_assert_int_eq(v->measure == P2P_MEASURE_SUBOPTIMALITY_BOUND, has_without(CONVEX, ROBUST | SKIPS));
-    ck_assert(v->outcome != P2P_NOT_CONVERGED || v->stall == P2P_STALLED_BY_ROUNDING);
+    if (v->outcome == P2P_NOT_CONVERGED && (trial.features & SKIPS))
+        ck_assert_double_gt(s->error, UNTRAINED_ERROR);
+    else
+        ck_assert(v->outcome != P2P_NOT_CONVERGED || v->stall == P2P_STALLED_BY_ROUNDING);
 }
 
 /* Every node must have this outcome, and no successful result may have a larger error. P2P_APPROXIMATE stands for
@@ -483,7 +489,7 @@ static const struct {
     { STOP | CONTINUOUS, P2P_UNCHECKED, INFINITY },
     { SKIPS | SCHEDULE, P2P_APPROXIMATE, 0.03 },
     { SKIPS | SLOW_LINK, P2P_APPROXIMATE, 0.03 },
-    { SKIPS | SPARSE, P2P_APPROXIMATE, INFINITY },
+    { SKIPS | SPARSE, P2P_NOT_CONVERGED, 0 },
     { SKIPS | NOISE, P2P_APPROXIMATE, 0.03 },
     { SKIPS | F32, P2P_APPROXIMATE, 0.03 },
     { SKIPS | ROBUST, P2P_APPROXIMATE, 0.2 },

@@ -276,7 +276,9 @@ check "the edges of a site that joins are not broken" lost_late 1 --method allre
 
 # was_absent FROM UNTIL END: site 1 misses the rounds up to UNTIL, because a run of one round ends before it has joined.
 was_absent() {
-    rm -rf sgd && sgd "$1" --topology star || return 1
+    rm -rf sgd || return 1
+    sgd "$1" --topology star # a short run fails as untrained, but leaves its checkpoints
+    is "$(round_of sgd/node-1.checkpoint)" "$1" "rounds with site 1" || return 1
     for round in $(seq $(($1 + 1)) "$2") "$3"; do
         rm -f sgd/node-1.checkpoint*
         sgd "$round" --topology star 2>sgd.err
