@@ -60,7 +60,7 @@ is_refused_or_runs() {
     esac
 }
 
-refuses_batch() { ! init --batch 16 --problem "$1" && said init.log "has no samples to draw from"; }
+refuses_batch() { ! init --batch 16 --problem "$1" && said init.log "expected a problem with samples"; }
 check "init refuses a batch for a built-in problem without samples" refuses_batch quadratic
 
 refused=0
