@@ -138,21 +138,16 @@ p2pi_robust_finish_answer(p2pi_robust_finish *self, p2p_view g)
 p2p_status
 p2pi_robust_finish_run(p2pi_robust_finish *self)
 {
-    p2p_problem *problem = self->setup.problem;
-    const p2p_batch batch = { self->setup.batch, false };
+    p2pi_minibatch_draw draw = { .rows = self->rows,
+                                 .size = self->setup.batch,
+                                 .seed = self->setup.seed,
+                                 .rank = self->setup.rank,
+                                 .is_on_walk = self->path != NULL };
 
     while (self->is_drawing) {
-        uint32_t draw;
-        size_t count = 0;
-        const p2p_view x = p2pi_robust_finish_question(self, &draw);
+        const p2p_view x = p2pi_robust_finish_question(self, &draw.number);
 
-        if (self->rows != NULL)
-            P2P_TRY(p2p_problem_batch(problem, &batch, self->setup.seed, self->setup.rank, draw, self->rows, &count));
-        problem->is_on_walk = self->path != NULL;
-        const p2p_status st = p2pi_problem_unchecked_grad(problem, x, count > 0 ? self->rows : NULL, count, self->g);
-
-        problem->is_on_walk = false;
-        P2P_TRY(st);
+        P2P_TRY(p2pi_problem_drawn_grad(self->setup.problem, draw, x, self->g));
         p2pi_robust_finish_answer(self, p2p_view_of(self->g));
     }
     return P2P_OK;

@@ -11,6 +11,17 @@ p2p_status p2pi_problem_unchecked_grad(p2p_problem *self, p2p_view x, const size
 /** Errors of p2p_problem_grad if the gradient at x is not finite. They name the layer and the index. */
 p2p_status p2pi_problem_check_grad(const p2p_problem *self, p2p_view x, p2p_view g);
 
+typedef struct {
+    size_t *rows; /* room for `size` rows; NULL: use all samples, or let the application draw */
+    size_t size;
+    uint64_t seed;
+    uint32_t rank, number;
+    bool is_on_walk; /* x may lie outside the domain of the loss */
+} p2pi_minibatch_draw;
+
+/** Draw a minibatch with replacement, and compute its unchecked gradient. */
+p2p_status p2pi_problem_drawn_grad(p2p_problem *self, p2pi_minibatch_draw draw, p2p_view x, p2p_vec g);
+
 /** Parse the prox option of a method, which is "none" if the method has no such option. */
 p2p_status p2pi_prox_of_method(const p2p_spec *method, p2pi_prox *out);
 /** Set x to the model that makes the best constant prediction. Returns false if the problem has none. */

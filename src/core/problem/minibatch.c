@@ -1,4 +1,5 @@
 /* Minibatch sampling: selects the local samples for step t. */
+#include "core/problem/evaluation.h"
 #include "core/problem/problems.h"
 
 #include <p2popt/random.h>
@@ -75,4 +76,19 @@ p2p_problem_batch(p2p_problem *self, const p2p_batch *batch, uint64_t seed, uint
     steps = m / size;
     memcpy(idx, permutation_of(self, seed, node, (uint32_t)(t / steps)) + t % steps * size, size * sizeof *idx);
     return P2P_OK;
+}
+
+p2p_status
+p2pi_problem_drawn_grad(p2p_problem *self, p2pi_minibatch_draw draw, p2p_view x, p2p_vec g)
+{
+    const p2p_batch batch = { draw.size, false };
+    size_t count = 0;
+
+    if (draw.rows != NULL)
+        P2P_TRY(p2p_problem_batch(self, &batch, draw.seed, draw.rank, draw.number, draw.rows, &count));
+    self->is_on_walk = draw.is_on_walk;
+    const p2p_status st = p2pi_problem_unchecked_grad(self, x, count > 0 ? draw.rows : NULL, count, g);
+
+    self->is_on_walk = false;
+    return st;
 }

@@ -161,18 +161,14 @@ take_answer(p2pi_judge *self, double value)
 static p2p_status
 compute_gradient(p2pi_judge *self)
 {
-    const p2pi_configuration *v = self->values;
-    const p2p_batch batch = { (size_t)v->batch, false };
-    size_t *rows = self->final->rows, count = 0;
+    const p2pi_minibatch_draw draw = { .rows = self->final->rows,
+                                       .size = (size_t)self->values->batch,
+                                       .seed = (uint64_t)self->values->seed,
+                                       .rank = self->rank,
+                                       .number = draw_of(self),
+                                       .is_on_walk = self->s->request.sampling.is_profile };
 
-    if (rows != NULL)
-        P2P_TRY(p2p_problem_batch(self->problem, &batch, (uint64_t)v->seed, self->rank, draw_of(self), rows, &count));
-    self->problem->is_on_walk = self->s->request.sampling.is_profile;
-    const p2p_status st =
-        p2pi_problem_unchecked_grad(self->problem, point_of(self), count > 0 ? rows : NULL, count, self->work);
-
-    self->problem->is_on_walk = false;
-    return st;
+    return p2pi_problem_drawn_grad(self->problem, draw, point_of(self), self->work);
 }
 
 /* As in p2p_node_give_value, NaN means that no loss is available, so a non-finite loss is mapped to infinity. */
