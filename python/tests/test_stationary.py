@@ -282,6 +282,11 @@ def test_a_fit_with_a_large_offset_does_not_appear_unbounded(campaign, seed):
     assert campaign["judge"](seed)[0] == "solved"
 
 
+def test_a_matrix_does_not_make_a_flat_valley_appear_unbounded(campaign, monkeypatch):
+    monkeypatch.setitem(campaign["judge"].__globals__, "ROUNDS", 3000)
+    assert campaign["judge"](597959)[0] == "solved"
+
+
 # ---- nonsmooth losses
 
 RANDOM = np.random.default_rng(1)

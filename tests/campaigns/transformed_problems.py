@@ -106,6 +106,10 @@ REQUIRED += [FIRST_FLAT_SEED + k for k in (86, 111)]
 SAMPLE += [583127, 590365, 591337]
 # A slope that only many samples, the last stride or an unrounded floor reveal.
 SAMPLE += [590063, 590609, 592051]
+# A minimum that floats blur, a kink on the way to the floor, and an offset that needs a longer displacement.
+SAMPLE += [597749, 633533, 632679, 634989]
+# These only resemble a blurred minimum: two level valleys, a fit with an offset, and a warm start.
+REQUIRED += [597046, 652174, 596113, 650189]
 # An offset leaves a VI few digits, and the order of summation changes a gradient that the walk test repeats.
 REQUIRED += [590481, 592639]
 # These run out of rounds if they idle at the noise level, or get no Newton attempt after the hand-over.

@@ -251,8 +251,8 @@ end_leg(p2pi_judge *self, bool is_complete)
         give_up(self, "its last leg has raised the objective");
         return false;
     }
-    /* As after an endless stationarity test, a verdict must resolve this slope, however far x grows. */
-    if (progress.is_far)
+    /* A verdict must resolve this slope, however far x grows. A matrix has another norm (precond_update.c). */
+    if (progress.is_far && !self->precond.head->has_matrix)
         *least_slope = fmin(*least_slope > 0 ? *least_slope : INFINITY, progress.decrease / progress.size);
     p2pi_check_log(self, P2P_LOG_DEBUG, "a leg of the descent attempt ends after %u trips", d->trips - d->first_trip);
     if (progress.decrease > 0 && !self->s->attempts.has_lbfgs_restart)

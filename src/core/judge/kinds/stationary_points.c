@@ -253,9 +253,10 @@ continue_valley(p2pi_judge *self, p2pi_judgement *j)
     else if (state == P2PI_STEP_NEEDS_PROBE) { /* the round limit leaves the small residual unconfirmed */
         s->waiting.measure_value = s->waiting.goal = NAN;
         return_to_tested_point(self, j);
-    } else if (state == P2PI_STEP_IS_SHORT)
+    } else if (state == P2PI_STEP_IS_SHORT) {
+        s->is_blurred |= found.is_blurred;
         return_to_tested_point(self, j);
-    else {
+    } else {
         p2pi_check_log(self, P2P_LOG_NOTICE, "the objective still falls along a very flat direction");
         s->valleys++;
         s->is_blurred = found.is_blurred;

@@ -485,6 +485,20 @@ has_moved_outwards(const p2pi_judge *self)
 }
 
 /*
+ * The norm of a matrix magnifies the noise, so a slope from before it would always seem hidden. If rounding does not
+ * hide it yet, the matrix finds it again. Test: test_a_matrix_does_not_make_a_flat_valley_appear_unbounded.
+ */
+static void
+forget_slope_in_old_norm(p2pi_judge *self, const p2pi_measurement *m, const p2pi_precond *next)
+{
+    double *slope = &self->s->descent.probed_slope;
+    const double rounding = m->sums->head.precision * next->head->size / sqrt((double)self->dim);
+
+    if (next->head->has_matrix && !self->precond.head->has_matrix && rounding < RAY_SHARE * *slope)
+        *slope = 0;
+}
+
+/*
  * Update the evidence that f falls without bound along a ray, and reject a stationary point while there is any. The
  * residual is relative to x, and the noise grows with x, so either would come to excuse the slope of an unbounded
  * problem. The point of a failed test is skipped, because the slope vanishes at the end of a line search, and so is that of a descent attempt, whose slope is erratic. The
@@ -497,6 +511,7 @@ follow_ray(p2pi_judge *self, const p2pi_measurement *m, const p2pi_precond *next
 
     if (p2pi_problem_is_built_in(self->problem) || self->start.dim == 0)
         return;
+    forget_slope_in_old_norm(self, m, next);
     if (!self->s->request.is_trial && !self->stationarity.has_failed && !self->is_after_leg && !self->is_witness)
         p2pi_descent_ray_follow(ray, m, next, p2p_view_of(self->start));
     if (e->kind != P2PI_IS_STATIONARY && e->kind != P2PI_IS_IMPRECISE)

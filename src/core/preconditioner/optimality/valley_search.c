@@ -6,6 +6,7 @@
 
 #include "core/base/numeric/double_vectors.h"
 #include "core/base/numeric/probe_direction.h"
+#include "core/preconditioner/optimality/slope_samples.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -21,8 +22,11 @@ static const double STUCK_SHARE = 1e-4;
 static const double FLOOR_SHARE = 0.8;
 /* The probes of the way back begin at the measured point, and have this share of its displacement. */
 static const double PROBE_SHARE = 0.125;
-/* The slope is averaged over batches of so many points, which lie within this share of the span. */
-enum { BATCH = 8, SAMPLES_MAX = 8 * BATCH };
+/* In floats, |H u|^2 must also fall to this share of the epsilon, or it would pass for the curvature of the valley. */
+static const double FLOOR_ERROR = 0.01;
+/* The run has come along the valley if its move has this share of the span in that direction. */
+static const double TRAVEL_SHARE = 0.25;
+/* The slope is averaged over points within this share of the span. */
 static const double CLOUD_SHARE = 1e-3;
 /* A slope counts above this multiple of its noise. */
 enum { NOISE_MARGIN = 3 };
@@ -40,15 +44,15 @@ struct p2pi_valley_search {
     p2pi_valley_demand demand;
     enum { DISPLACING, RETURNING, SAMPLING, STRIDING } stage;
     double epsilon, size, span;
-    bool has_span;   /* x has moved enough to show it, unlike after a warm start */
-    double length;   /* of a measured displacement */
-    double kept;     /* the share of the displacement that u had when it was last measured */
-    double measured; /* its curvature then */
-    double residual; /* and |H u| / |u| */
-    double least;    /* the curvature along `floor` */
-    unsigned samples;
-    double slopes[SAMPLES_MAX];
-    double slope, error, noise; /* their mean, its standard error, and the noise of one */
+    double length;               /* of a measured displacement */
+    double kept;                 /* the share of the displacement that u had when it was last measured */
+    double least;                /* the curvature along `floor` */
+    double residual;             /* and |H floor| */
+    double lowest;               /* the least curvature of u since then */
+    p2pi_slope_samples here;     /* at x */
+    p2pi_slope_samples entrance; /* at the place on the floor that is nearest to x_0 */
+    p2pi_slope_samples *sampled; /* one of the two */
+    double slope, error, noise;  /* the mean at x, its standard error, and the noise of one sample */
     double stride;
     double reached, reached_slope; /* the longest stride with a clear slope */
     bool has_faded;                /* some stride has had less than half of the slope at x */
@@ -77,8 +81,9 @@ p2pi_valley_search_new(const p2pi_step_space *space, p2pi_valley_demand demand, 
     *out = NULL;
     if (self == NULL)
         return p2p_fail(P2P_ENOMEM, "no memory to test a stationary point of %zu parameters", dim);
-    *self =
-        (p2pi_valley_search){ .space = space, .demand = demand, .kept = 1, .measured = INFINITY, .least = INFINITY };
+    *self = (p2pi_valley_search){
+        .space = space, .demand = demand, .kept = 1, .lowest = INFINITY, .residual = INFINITY, .least = INFINITY
+    };
     double **const vectors[VECTORS] = { &self->g,      &self->u,     &self->product, &self->direction, &self->move,
                                         &self->change, &self->floor, &self->base,    &self->at_base };
 
@@ -89,8 +94,8 @@ p2pi_valley_search_new(const p2pi_step_space *space, p2pi_valley_demand demand, 
     self->epsilon = p2p_dtype_epsilon(space->problem->type);
     self->size = length_of(self, space->precond.origin);
     self->span = fmax(p2pi_step_distance(space, space->precond.origin, self->u), sqrt(self->epsilon) * self->size);
-    self->has_span = self->span > sqrt(self->epsilon) * self->size;
-    self->length = sqrt(sqrt(self->epsilon)) * self->span; /* between the noise and the change of the Hessian */
+    /* Between the rounding errors of x, which an offset enlarges (seed 634989), and the change of the Hessian. */
+    self->length = sqrt(sqrt(self->epsilon * fmax(self->size / self->span, 1))) * self->span;
     p2pi_step_gradient(space, view(dim, space->precond.gradient), self->g);
     p2pi_step_at_random(space, demand.start, demand.number, self->direction);
     for (size_t k = 0; demand.flat != NULL && k < dim; k++)
@@ -102,22 +107,13 @@ p2pi_valley_search_new(const p2pi_step_space *space, p2pi_valley_demand demand, 
     return P2P_OK;
 }
 
-/* A batch is symmetric, so that the curvature cancels in its mean. Each is narrower, and so is rounded differently. */
-static double
-place_of_sample(const p2pi_valley_search *self, unsigned i)
-{
-    const unsigned batch = i / BATCH;
-
-    return CLOUD_SHARE * self->span * (2.0 * (i % BATCH) / (BATCH - 1) - 1) * (1 - (double)batch / SAMPLES_MAX);
-}
-
 void
 p2pi_valley_search_probe(p2pi_valley_search *self, p2p_vec out)
 {
     const double *x = self->space->precond.origin;
 
     if (self->stage >= SAMPLING) {
-        const double step = self->stage == SAMPLING ? place_of_sample(self, self->samples) : self->stride;
+        const double step = self->stage == SAMPLING ? p2pi_slope_samples_place(self->sampled) : self->stride;
 
         p2pi_step_place(self->space, x, step, self->floor, out, self->move);
         return;
@@ -141,17 +137,49 @@ allowed_step(const p2pi_valley_search *self)
 }
 
 /* The error along the floor is at most the residual and its noise, divided by the curvature. */
+static bool
+is_flat(const p2pi_valley_search *self, double curvature)
+{
+    return curvature * allowed_step(self) <= p2pi_step_slope(self->space, self->g) + self->epsilon * self->size;
+}
+
 bool
 p2pi_valley_search_is_suspect(const p2pi_valley_search *self)
 {
-    return self->least * allowed_step(self) <= p2pi_step_slope(self->space, self->g) + self->epsilon * self->size;
+    return is_flat(self, self->lowest);
+}
+
+static bool
+is_single(const p2pi_valley_search *self)
+{
+    return self->space->problem->type == P2P_F32;
+}
+
+/* Returns the place on the floor that is nearest to x_0, by the polarisation identity. Overwrites u. */
+static double
+place_of_start(p2pi_valley_search *self)
+{
+    const size_t dim = self->space->dim;
+    const p2p_vec back = vec(dim, self->u);
+
+    p2p_vec_zero(back);
+    if (self->demand.start.dim > 0)
+        p2p_vec_convert(back, self->demand.start);
+    p2p_vec_axpy(back, -1, view(dim, self->space->precond.origin));
+    p2p_vec_scale(back, 1 / self->span);
+    const double length = length_of(self, self->u), gap = p2pi_step_distance(self->space, self->u, self->floor);
+
+    return self->span * (length * length + 1 - gap * gap) / 2;
 }
 
 static p2pi_step_state
 end_return(p2pi_valley_search *self)
 {
     self->stage = SAMPLING;
-    return p2pi_valley_search_is_suspect(self) ? P2PI_STEP_NEEDS_PROBE : P2PI_STEP_IS_SHORT;
+    self->here = self->entrance = (p2pi_slope_samples){ .radius = CLOUD_SHARE * self->span };
+    self->entrance.centre = place_of_start(self);
+    self->sampled = &self->here;
+    return is_flat(self, self->least) ? P2PI_STEP_NEEDS_PROBE : P2PI_STEP_IS_SHORT;
 }
 
 static void
@@ -162,20 +190,15 @@ set_floor(p2pi_valley_search *self, const double *v)
     p2p_vec_combine(vec(dim, self->floor), 1 / length_of(self, v), view(dim, v), 0, view(dim, v));
 }
 
-/*
- * Make the move the displacement. The floor is the move as it was intended, because rounding an x with an offset adds
- * far more curvature than a valley has. Test: seed 592051 of transformed_problems.py.
- */
+/* Make the move the displacement. */
 static void
 begin_return(p2pi_valley_search *self)
 {
     const size_t dim = self->space->dim;
 
-    set_floor(self, self->direction);
     memcpy(self->at_base, self->change, dim * sizeof *self->u);
     memcpy(self->u, self->move, dim * sizeof *self->u);
     p2p_vec_sub(vec(dim, self->product), view(dim, self->change), view(dim, self->g));
-    p2pi_step_descent(self->space, self->product, self->direction);
 }
 
 /* One step of conjugate gradients. Returns false if the curvature along the move is not positive. */
@@ -206,11 +229,38 @@ measure(p2pi_valley_search *self, const double *displacement)
     return P2PI_STEP_NEEDS_PROBE;
 }
 
+/* Returns true if u may still become flatter. A kink can raise the curvature on the way (seed 632679). */
+static bool
+is_descending(const p2pi_valley_search *self, double curvature, double residual)
+{
+    if (curvature > self->epsilon)
+        return curvature < FLOOR_SHARE * self->least || !is_flat(self, curvature);
+    return is_single(self) && residual * residual > FLOOR_ERROR * self->epsilon &&
+           residual < FLOOR_SHARE * self->residual;
+}
+
+/*
+ * Returns false if u lies on the floor. That is the move as it was intended, because rounding an x with an offset adds
+ * far more curvature than a valley has (seed 592051). Steps that have followed only noise leave the previous floor.
+ */
+static bool
+note_measurement(p2pi_valley_search *self, double curvature, double residual)
+{
+    const bool descends = is_descending(self, curvature, residual);
+
+    if (descends || residual < self->residual) {
+        set_floor(self, self->direction);
+        self->least = curvature;
+        self->residual = residual;
+    }
+    p2pi_step_descent(self->space, self->product, self->direction);
+    return descends;
+}
+
 /*
  * The errors of the probes add up in H u, while u shrinks. Before they could explain its curvature, u is therefore
  * lengthened and measured again, which also follows the kinks of a Hessian (seed 570897) and restarts conjugate
  * gradients that noise has stopped (seed 583331).
- * It lies on the floor once that curvature is lost in rounding, or has stopped falling.
  */
 static p2pi_step_state
 take_probe(p2pi_valley_search *self, bool hurries)
@@ -228,85 +278,113 @@ take_probe(p2pi_valley_search *self, bool hurries)
     const double length = length_of(self, self->u), kept = self->kept * length / self->length;
     const double curvature = bend / (length * length);
     const double residual = p2pi_step_slope(self->space, self->product) / length;
-    const bool is_floor = is_measured && !(curvature > self->epsilon && curvature < FLOOR_SHARE * self->measured);
+    const bool is_floor = is_measured && !note_measurement(self, curvature, residual);
+    const bool is_over = is_floor || hurries || !(kept > p2pi_least_component(dim));
 
     self->stage = RETURNING;
-    if (is_measured) {
-        self->measured = curvature;
-        self->least = curvature;
-        self->residual = residual;
-    } else if (curvature < self->least) {
+    self->lowest = is_measured ? self->least : fmin(self->lowest, curvature);
+    if (!is_over && (residual <= REMEASURED_SHARE * self->residual || is_stuck)) {
+        self->kept = kept;
+        return measure(self, self->u);
+    }
+    if (!is_over && isnormal(length_of(self, self->direction)))
+        return P2PI_STEP_NEEDS_PROBE;
+    if (!is_measured && curvature < self->least) {
         self->least = curvature;
         set_floor(self, self->u);
     }
-    if (is_floor || hurries || !(kept > p2pi_least_component(dim)))
-        return end_return(self);
-    if (residual > REMEASURED_SHARE * self->residual && !is_stuck)
-        return isnormal(length_of(self, self->direction)) ? P2PI_STEP_NEEDS_PROBE : end_return(self);
-    self->kept = kept;
-    return measure(self, self->u);
+    return end_return(self);
 }
 
 /* ---- the slope */
 
-static bool
-is_single(const p2pi_valley_search *self)
+/* Returns the error of a slope that comes from rounding a vector of this length. */
+static double
+least_noise(const p2pi_valley_search *self, double length)
 {
-    return self->space->problem->type == P2P_F32;
+    return self->epsilon * length / sqrt((double)self->space->dim) / NOISE_MARGIN;
 }
 
 /*
- * The noise is the scatter around a straight line. Samples that agree exactly still have the errors of x. Rounded data
- * tilt a level valley by half as much, however many samples there are. In doubles, that is the likely cause of so faint
- * a slope, but floats hide real ones. Test: test_a_chain_that_can_move_as_a_whole_is_only_stationary.
+ * Samples that agree exactly still have the errors of x. Rounded data tilt a level valley by half as much, however many
+ * samples there are. In doubles, that is the likely cause of so faint a slope, but floats hide real ones.
+ * Test: test_a_chain_that_can_move_as_a_whole_is_only_stationary.
  */
-static void
-average_samples(p2pi_valley_search *self)
+static double
+noise_of(const p2pi_valley_search *self, const p2pi_slope_samples *samples)
 {
-    const unsigned n = self->samples;
-    const double least = self->epsilon * self->span / sqrt((double)self->space->dim) / NOISE_MARGIN;
-    double bend = 0, squares = 0, scatter = 0;
+    return fmax(p2pi_slope_samples_scatter(samples), least_noise(self, self->span));
+}
 
-    self->slope = 0;
-    for (unsigned i = 0; i < n; i++) {
-        self->slope += self->slopes[i] / n;
-        bend += self->slopes[i] * place_of_sample(self, i);
-        squares += pow(place_of_sample(self, i), 2);
-    }
-    for (unsigned i = 0; i < n; i++)
-        scatter += pow(self->slopes[i] - self->slope - bend / squares * place_of_sample(self, i), 2) / (n - 2);
-    self->noise = fmax(sqrt(scatter), least);
-    self->error = self->noise / (is_single(self) ? sqrt(n) : 2);
+static double
+error_of(const p2pi_valley_search *self, const p2pi_slope_samples *samples)
+{
+    return noise_of(self, samples) / (is_single(self) ? sqrt(samples->count) : 2);
+}
+
+/* Returns the mean curvature between the entrance and x. */
+static double
+secant_curvature(const p2pi_valley_search *self)
+{
+    const double rise = p2pi_slope_samples_mean(&self->entrance) - p2pi_slope_samples_mean(&self->here);
+
+    return rise / self->entrance.centre;
+}
+
+/* Returns that curvature as a multiple of its standard error, or 0 without samples at the entrance. */
+static double
+significance(const p2pi_valley_search *self)
+{
+    if (self->entrance.count == 0)
+        return 0;
+    return secant_curvature(self) * fabs(self->entrance.centre) /
+           hypot(error_of(self, &self->entrance), error_of(self, &self->here));
 }
 
 /*
- * Returns true if the mean slope leans to one side, and is too uncertain to locate a minimum. A level valley seldom
- * pays for many batches. Test: seed 590063 of transformed_problems.py.
+ * Returns the uncertainty that the place of the minimum may have. The tolerance of a built-in problem refers to f.
+ * After a warm start, the span is no measure: x may not have moved at all (seed 592453), and otherwise the noise shows
+ * whether the callback computes with all of x or subtracts an offset (seed 650189).
  */
-static bool
-wants_another_batch(const p2pi_valley_search *self)
+static double
+allowed_blur(const p2pi_valley_search *self)
 {
-    const bool is_undecided = fabs(self->slope) > self->error && fabs(self->slope) < NOISE_MARGIN * self->noise;
-    const bool is_too_coarse = self->error > self->least * allowed_step(self) / 2;
+    const double rounded = p2pi_slope_samples_scatter(&self->here) / least_noise(self, 1);
 
-    return is_single(self) && is_undecided && is_too_coarse && self->samples < SAMPLES_MAX;
+    if (self->demand.gain_min > 0 || self->span <= sqrt(self->epsilon) * self->size)
+        return INFINITY;
+    return self->demand.allowed * fmax(fmin(rounded, self->size), self->span);
 }
 
-static p2pi_step_state
-take_sample(p2pi_valley_search *self, double slope, bool hurries)
+/* Returns the standard error of the place of the minimum. A tilt belongs to the problem, so only the scatter counts. */
+static double
+blur(const p2pi_valley_search *self, double curvature)
 {
-    self->slopes[self->samples++] = slope;
-    if (self->samples % BATCH != 0)
-        return P2PI_STEP_NEEDS_PROBE;
-    average_samples(self);
-    if (!hurries && wants_another_batch(self))
-        return P2PI_STEP_NEEDS_PROBE;
-    if (self->slope > 0)
-        p2p_vec_scale(vec(self->space->dim, self->floor), -1);
-    self->slope = self->reached_slope = -fabs(self->slope);
-    self->stage = STRIDING;
-    self->stride = allowed_step(self);
-    return P2PI_STEP_NEEDS_PROBE;
+    return p2pi_slope_samples_scatter(&self->here) / sqrt(self->here.count) / curvature;
+}
+
+/*
+ * Returns the place that needs another batch, or NULL. Only floats need more than one, and a level valley seldom pays
+ * for many, because they continue only while a mean leans to one side. Tests: seeds 590063 and 633533.
+ */
+static p2pi_slope_samples *
+next_batch(p2pi_valley_search *self)
+{
+    const bool has_travelled =
+        isfinite(allowed_blur(self)) && fabs(self->entrance.centre) > TRAVEL_SHARE * self->span;
+    const double z = significance(self);
+
+    if (!is_single(self) || fabs(self->slope) >= NOISE_MARGIN * self->noise)
+        return NULL;
+    if (has_travelled && self->entrance.count < self->here.count && z < NOISE_MARGIN)
+        return &self->entrance;
+    if (p2pi_slope_samples_are_full(&self->here))
+        return NULL;
+    if (z >= NOISE_MARGIN)
+        return blur(self, secant_curvature(self)) > allowed_blur(self) / 2 ? &self->here : NULL;
+    const bool leans = fabs(self->slope) > self->error && self->error > self->least * allowed_step(self) / 2;
+
+    return leans || z > 1 ? &self->here : NULL;
 }
 
 static p2pi_step_state
@@ -322,6 +400,42 @@ settle_at(p2pi_valley_search *self, double stride, p2pi_step_state state)
     return state;
 }
 
+/*
+ * A slope that is lost in the noise would pass as level ground. If it was steeper at the entrance, however, the valley
+ * has one minimum, and x passes only if it is near that. Test: seed 597749.
+ */
+static p2pi_step_state
+locate_minimum(p2pi_valley_search *self)
+{
+    const double curvature = secant_curvature(self), stride = -self->slope / curvature;
+
+    if (stride + 2 * blur(self, curvature) <= 2 * allowed_blur(self))
+        return P2PI_STEP_IS_SHORT;
+    self->finding.is_blurred = blur(self, curvature) > allowed_blur(self);
+    return self->finding.is_blurred ? P2PI_STEP_IS_SHORT : settle_at(self, stride, P2PI_STEP_IS_LONG);
+}
+
+static p2pi_step_state
+take_sample(p2pi_valley_search *self, double slope, bool hurries)
+{
+    if (!p2pi_slope_samples_add(self->sampled, slope))
+        return P2PI_STEP_NEEDS_PROBE;
+    self->slope = p2pi_slope_samples_mean(&self->here);
+    self->noise = noise_of(self, &self->here);
+    self->error = error_of(self, &self->here);
+    self->sampled = next_batch(self);
+    if (self->sampled != NULL && (!hurries || self->sampled->count == 0))
+        return P2PI_STEP_NEEDS_PROBE;
+    if (self->slope > 0)
+        p2p_vec_scale(vec(self->space->dim, self->floor), -1);
+    self->slope = self->reached_slope = -fabs(self->slope);
+    if (significance(self) >= NOISE_MARGIN && -self->slope < NOISE_MARGIN * self->error)
+        return locate_minimum(self);
+    self->stage = STRIDING;
+    self->stride = allowed_step(self);
+    return P2PI_STEP_NEEDS_PROBE;
+}
+
 /* Finite differences have a biased slope, which the objective does not confirm. */
 static bool
 is_contradicted(const p2pi_valley_search *self, double slope, double value)
@@ -329,6 +443,16 @@ is_contradicted(const p2pi_valley_search *self, double slope, double value)
     const double rounding = VALUE_ROUNDINGS * self->epsilon * fabs(self->demand.value);
 
     return slope < 0 && value - self->demand.value > fmax(self->slope, slope) * self->stride / 2 + rounding;
+}
+
+/*
+ * In floats, the noise grows as fast as a faint curvature raises the slope (seed 590609). The last stride therefore
+ * discounts only the slope that comes from having left the floor, as the rest of the gradient shows (seed 652174).
+ */
+static double
+last_margin(const p2pi_valley_search *self)
+{
+    return NOISE_MARGIN * self->noise + pow(p2pi_step_slope(self->space, self->change), 2) / self->stride;
 }
 
 /*
@@ -345,12 +469,10 @@ take_stride(p2pi_valley_search *self, double slope, double value)
 
     if (is_contradicted(self, slope, value) || !(has_slope || slope < -margin))
         return P2PI_STEP_IS_SHORT;
-    /* In floats, the margin grows as fast as a faint curvature raises the slope. Test: seed 590609. */
-    if (slope > (is_last && is_single(self) ? NOISE_MARGIN * self->noise : margin)) {
+    if (slope > (is_last && is_single(self) ? last_margin(self) : margin)) {
         const double curvature = (slope - self->reached_slope) / (self->stride - self->reached);
 
-        self->finding.is_blurred =
-            self->demand.gain_min == 0 && self->has_span && self->error > curvature * allowed_step(self);
+        self->finding.is_blurred = blur(self, curvature) > allowed_blur(self);
         return settle_at(self, self->reached - self->reached_slope / curvature, P2PI_STEP_IS_LONG);
     }
     self->has_faded |= slope > self->slope / 2 + margin;

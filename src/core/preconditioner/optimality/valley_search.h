@@ -6,6 +6,8 @@
  *    Otherwise the remaining displacement u lies along the floor of a valley.
  * 2. The slope along u is averaged over several points near x. It has only the noise of that one direction.
  * 3. Growing strides follow the slope until its sign changes. If that is far from x, the point has failed.
+ *    Floats can hide the slope. If the run has come along the valley, the slope at its *entrance*, beside the initial
+ *    point, then tells a level floor from one whose minimum is merely blurred.
  *
  * Each product with the Hessian takes one summed gradient, so the search needs no matrix and no objective.
  * Tests: seeds 570527 and 570771, and those from 6000000, of tests/campaigns/transformed_problems.py.
@@ -41,7 +43,7 @@ typedef struct {
     bool is_blurred; /* the noise of the slope leaves more than the allowed error */
 } p2pi_valley_finding;
 
-/** After P2PI_STEP_IS_LONG or P2PI_STEP_IS_ENDLESS. */
+/** After P2PI_STEP_IS_SHORT, only is_blurred has a meaning. */
 p2pi_valley_finding p2pi_valley_search_finding(const p2pi_valley_search *self);
 
 #endif
