@@ -72,6 +72,18 @@ length_of(const p2pi_valley_search *self, const double *v)
     return p2pi_step_distance(self->space, v, NULL);
 }
 
+static void
+begin_displacement(p2pi_valley_search *self, double length)
+{
+    self->length = length;
+    self->kept = 1;
+    self->least = self->lowest = self->residual = INFINITY;
+    p2pi_step_at_random(self->space, self->demand.start, self->demand.number, self->direction);
+    for (size_t k = 0; self->demand.flat != NULL && k < self->space->dim; k++)
+        self->direction[k] = self->direction[k] != 0 ? self->demand.flat[k] : 0;
+    self->demand.flat = NULL; /* it is only borrowed for the first displacement */
+}
+
 p2p_status
 p2pi_valley_search_new(const p2pi_step_space *space, p2pi_valley_demand demand, p2pi_valley_search **out)
 {
@@ -81,9 +93,7 @@ p2pi_valley_search_new(const p2pi_step_space *space, p2pi_valley_demand demand, 
     *out = NULL;
     if (self == NULL)
         return p2p_fail(P2P_ENOMEM, "no memory to test a stationary point of %zu parameters", dim);
-    *self = (p2pi_valley_search){
-        .space = space, .demand = demand, .kept = 1, .lowest = INFINITY, .residual = INFINITY, .least = INFINITY
-    };
+    *self = (p2pi_valley_search){ .space = space, .demand = demand };
     double **const vectors[VECTORS] = { &self->g,      &self->u,     &self->product, &self->direction, &self->move,
                                         &self->change, &self->floor, &self->base,    &self->at_base };
 
@@ -95,11 +105,8 @@ p2pi_valley_search_new(const p2pi_step_space *space, p2pi_valley_demand demand, 
     self->size = length_of(self, space->precond.origin);
     self->span = fmax(p2pi_step_distance(space, space->precond.origin, self->u), sqrt(self->epsilon) * self->size);
     /* Between the rounding errors of x, which an offset enlarges (seed 634989), and the change of the Hessian. */
-    self->length = sqrt(sqrt(self->epsilon * fmax(self->size / self->span, 1))) * self->span;
+    begin_displacement(self, sqrt(sqrt(self->epsilon * fmax(self->size / self->span, 1))) * self->span);
     p2pi_step_gradient(space, view(dim, space->precond.gradient), self->g);
-    p2pi_step_at_random(space, demand.start, demand.number, self->direction);
-    for (size_t k = 0; demand.flat != NULL && k < dim; k++)
-        self->direction[k] = self->direction[k] != 0 ? demand.flat[k] : 0;
     if (isnormal(self->length / length_of(self, self->direction)))
         *out = self;
     else
@@ -258,6 +265,21 @@ note_measurement(p2pi_valley_search *self, double curvature, double residual)
 }
 
 /*
+ * Returns true if the displacement has been too long for one Hessian, and begins again with the shortest that
+ * rounding allows. Far along a valley, a small share of x can saturate a loss. Test: seed 681253.
+ */
+static bool
+try_shorten(p2pi_valley_search *self, double curvature)
+{
+    const double shortest = self->size * sqrt(self->epsilon / FLOOR_ERROR);
+
+    if (curvature < FLOOR_SHARE * self->least || is_flat(self, curvature) || self->length <= GROWTH * shortest)
+        return false;
+    begin_displacement(self, shortest);
+    return true;
+}
+
+/*
  * The errors of the probes add up in H u, while u shrinks. Before they could explain its curvature, u is therefore
  * lengthened and measured again, which also follows the kinks of a Hessian (seed 570897) and restarts conjugate
  * gradients that noise has stopped (seed 583331).
@@ -278,6 +300,9 @@ take_probe(p2pi_valley_search *self, bool hurries)
     const double length = length_of(self, self->u), kept = self->kept * length / self->length;
     const double curvature = bend / (length * length);
     const double residual = p2pi_step_slope(self->space, self->product) / length;
+
+    if (is_measured && !hurries && try_shorten(self, curvature))
+        return P2PI_STEP_NEEDS_PROBE;
     const bool is_floor = is_measured && !note_measurement(self, curvature, residual);
     const bool is_over = is_floor || hurries || !(kept > p2pi_least_component(dim));
 
