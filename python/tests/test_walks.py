@@ -127,6 +127,35 @@ def test_a_large_problem_hides_no_faint_slope():
     assert result.success and error < 0.01
 
 
+@pytest.mark.parametrize("method, tol", [("gossip-lbfgs", 1e-2), ("gossip-lbfgs", 1e-3), ("acold", 1e-5)])
+def test_a_loose_tolerance_hides_no_valley(method, tol):
+    result, error = large_valley(1e-9, method=method, tol=tol)
+    assert result.success and error < 0.1
+
+
+@pytest.mark.parametrize("tol", [1e-4, 1e-5, 1e-6])
+def test_a_loose_tolerance_makes_no_ray_of_a_level_valley(tol):
+    assert large_valley(0, method="acold", tol=tol)[0].success
+
+
+@pytest.mark.parametrize("set", ["ball:r=30", "l1-ball:r=300"])
+@pytest.mark.parametrize("curvature, dtype", [(1e-11, "f64"), (1e-6, "f32")])
+def test_an_inactive_ball_hides_no_valley(set, curvature, dtype):
+    result, error = large_valley(curvature, set=set, dtype=dtype)
+    assert result.success and error < 0.02
+
+
+def test_a_valley_is_followed_to_the_edge_of_a_ball():
+    points = []
+
+    def gradient(x):
+        points.append(np.linalg.norm(x))
+        return 1e-11 * (x.sum() - 100) + (x[0] - x[1] - 1) * np.array([1, -1])
+
+    result = p2popt.minimize(None, np.zeros(2), jac=[gradient] * 2, set="ball:r=5")
+    assert result.success and np.allclose(result.x, [4, 3], atol=0.03) and max(points) < 5 + 1e-12
+
+
 def test_a_large_problem_without_a_valley_needs_no_hand_over():
     result, error = large_valley(0.1)
     assert result.success and error < 1e-8 and result.nit < 60
@@ -324,6 +353,36 @@ def test_a_set_or_a_penalty_excuses_no_wrong_gradient(set, dim):
     without_weights = [lambda x, w=w: 2 * w * (x - centre) for w in (0.5, 1.5)]
     with pytest.warns(Warning):
         result = p2popt.minimize(functions, np.zeros(dim), jac=without_weights, set=set)
+    assert result.verdict.reason == "refuted"
+
+
+def sparse_sites(dim, gradient_of):
+    """Every tenth entry of the solution is far from 0, and a penalty or a bound holds all others there."""
+    weights, centre = np.linspace(1, 3, dim), np.where(np.arange(dim) % 10 == 3, 2.0, -0.02)
+
+    def pair(x, share):
+        return share * weights @ (x - centre) ** 2 / 2, gradient_of(share * weights * (x - centre))
+
+    return [lambda x, share=share: pair(x, share) for share in (0.5, 1.5)]
+
+
+@ROUTES
+@pytest.mark.parametrize("set", ["l1:lambda=0.5", "orthant"])
+@pytest.mark.parametrize("dim, entry", [(40, 33), (300, 13), (300, 293)])
+def test_a_penalty_hides_no_wrong_entry(solve, set, dim, entry):
+    result = solve(sparse_sites(dim, lambda g: g * (np.arange(dim) != entry)), np.zeros(dim), jac=True, set=set)
+    assert result.verdict.reason == "refuted" and "gradient" in result.message
+
+
+def test_a_wrong_gradient_may_lead_to_a_minimum():
+    assert p2popt.minimize(sparse_sites(300, lambda g: 2 * g), np.zeros(300), jac=True, set="orthant").success
+
+
+def test_a_slope_is_not_taken_for_noise():
+    """The gradient omits a penalty, so the objective falls steeply towards 0, where the noise is measured."""
+    centre = np.random.default_rng(2).normal(size=200)
+    sites = [lambda x: (np.sum((x - centre) ** 2) + 0.1 * x @ x, 2 * (x - centre))] * 2
+    result = p2popt.minimize(sites, np.zeros(200), jac=True, set="l1:lambda=0.1")
     assert result.verdict.reason == "refuted"
 
 

@@ -48,13 +48,19 @@ draw_step(const p2pi_shared_model *model)
     }
 }
 
+double
+p2pi_displacement_test_error_max(const p2pi_displacement_test *self, double size)
+{
+    return self->s != NULL ? SHARE_MAX * size * p2pi_least_component(self->model->b.dim) / ERROR_MARGIN : 0;
+}
+
 bool
 p2pi_displacement_test_begin(p2pi_displacement_test *self, double error, double size, size_t nodes)
 {
     p2pi_shared_model *model = self->model;
     const double length = ERROR_MARGIN * error / p2pi_least_component(model->b.dim);
 
-    if (self->s == NULL || !(length <= SHARE_MAX * size))
+    if (self->s == NULL || !(error <= p2pi_displacement_test_error_max(self, size)))
         return false;
     draw_step(model);
     const double share = length / p2pi_inverse_step_norm(&model->inverse, model->step);

@@ -28,9 +28,11 @@ void p2pi_displacement_test_init(p2pi_displacement_test *self, p2pi_shared_model
 void p2pi_displacement_test_abandon(p2pi_displacement_test *self);
 /** Returns true if the test has begun, and b has not come back. */
 bool p2pi_displacement_test_is_away(const p2pi_displacement_test *self);
+/** Returns the largest error with which the test can begin at a point of this size, or 0 if the problem needs none. */
+double p2pi_displacement_test_error_max(const p2pi_displacement_test *self, double size);
 /**
  * Make the model's x the anchor, and replace it by a displaced point. `error` estimates the distance of the anchor from
- * the minimum. Returns false if nothing can move, or if that error needs a displacement that is long beside `size`.
+ * the minimum. Returns false if nothing can move, or if that error is too large.
  */
 bool p2pi_displacement_test_begin(p2pi_displacement_test *self, double error, double size, size_t nodes);
 /** Take a new b. Returns true if it has come back, and then makes the anchor the model's x again. */

@@ -253,15 +253,20 @@ p2pi_lbfgs_verdict_aim(const p2pi_lbfgs_verdict *self)
     return ERROR_SHARE * sqrt(epsilon_of(self)) * reference_size(self->model);
 }
 
-/* Returns the aim, or what a given tolerance allows instead. That of a bound says nothing about x. */
+/*
+ * Returns the aim, or what a given tolerance allows instead. That of a bound says nothing about x. However loose it is,
+ * it must not rule out a displacement test that the aim would allow. Test: test_a_loose_tolerance_hides_no_valley.
+ */
 static double
 settled_error(const p2pi_lbfgs_verdict *self)
 {
     const bool has_tolerance = may_test(self) && self->tolerance > 0;
     const double factor =
         has_tolerance ? TOLERANCE_SHARE * self->tolerance / (ERROR_SHARE * sqrt(epsilon_of(self))) : 1;
+    const double aim = p2pi_lbfgs_verdict_aim(self);
+    const double testable = p2pi_displacement_test_error_max(&self->displacement, reference_size(self->model));
 
-    return factor * p2pi_lbfgs_verdict_aim(self);
+    return fmin(factor * aim, testable >= aim ? testable : INFINITY);
 }
 
 /* `gradients` is the mean length of those of the nodes. */
@@ -373,7 +378,10 @@ passes_screen(const p2pi_lbfgs_verdict *self, const p2pi_walk_sums *walks, size_
         if (c.course == P2PI_WALK_FALLS || c.descends)
             return false;
     }
-    return !(walks->totals.start < -limits.margin);
+    const double noise = p2pi_walk_noise(walks, type) + quantum;
+
+    return !(walks->totals.start < -limits.margin) &&
+           p2pi_walk_next_focus(walks, 0, self->problem->dim, noise, limits.margin) == 0;
 }
 
 void

@@ -200,6 +200,7 @@ begin_walk(p2pi_local_terms *self)
     self->walker = (p2pi_walker){ .ground = { .problem = self->problem,
                                               .x = x,
                                               .start = p2p_view_of(self->model->start),
+                                              .gradient = p2p_view_of(self->at_x),
                                               .scale = scale_of,
                                               .shape = self->test->dim > 0 ? shape : NULL,
                                               .user = self },

@@ -302,6 +302,60 @@ START_TEST(the_restart_cycles_of_a_vi_respect_a_custom_prox)
 }
 END_TEST
 
+typedef struct {
+    double curvature, first; /* the first entry of a successful result, or NaN */
+} valley;
+
+/* On x >= 0, the minimum is (11, 9, 1, 0), with a curvature of 1e-11 along (1, 1, 0, 0). Without it, f is unbounded. */
+static p2p_status
+slope_of_valley(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec g)
+{
+    const double *v = x.data, curvature = ((const valley *)user)->curvature;
+    const double along = curvature * (v[0] + v[1]) - 20e-11, across = v[0] - v[1] - 2;
+
+    (void)idx, (void)count;
+    for (size_t k = 0; k < x.dim; k++)
+        outside[0] += v[k] < 0;
+    p2p_vec_convert(g, (p2p_view){ (double[]){ along + across, along - across, v[2] - 1, v[3] + 1 }, 4, P2P_F64 });
+    return P2P_OK;
+}
+
+static p2p_status
+valley_with_prox(void *user, size_t rank, p2p_problem **out)
+{
+    const p2p_problem_definition table = {
+        .size = sizeof table, .layers = pairs, .layer_count = 2, .gradient = slope_of_valley, .prox = keep_positive
+    };
+
+    (void)rank;
+    return p2p_problem_new_custom(out, &table, user, P2P_F64);
+}
+
+static void
+note_success(void *user, const p2p_report *r)
+{
+    if (r->end == P2P_END_TOLERANCE)
+        ((valley *)user)->first = p2p_vec_get(r->x, 0);
+}
+
+START_TEST(a_custom_prox_hides_no_valley)
+{
+    valley v = { .curvature = _i == 0 ? 1e-11 : 0, .first = NAN };
+
+    DESCRIBE("method", "acold", "rounds", "2000", "tolerance", "auto");
+    const p2p_node_config config = {
+        .size = sizeof config, .swarm = apps->config.swarm, .on_report = note_success, .user = &v
+    };
+
+    ck_ok(p2p_swarm_run(&config, "sim", valley_with_prox, NULL));
+    if (v.curvature > 0)
+        ck_assert_double_eq_tol(v.first, 11, 0.1);
+    else
+        ck_assert_double_nan(v.first);
+    ck_assert_uint_eq(outside[0], 0);
+}
+END_TEST
+
 /*
  * The backward error is the largest |F_k| / sizes[k] that no bound or penalty balances: 0.02 / 2 in the first row,
  * and 1e8 / 1e9 in the second. A constant F has no effect on a simplex. In the last row, the huge size of the zero
@@ -363,6 +417,7 @@ sets_suite(void)
     tcase_add_loop_test(nodes, an_app_loop_solves_a_game_on_a_set, 0, 2);
     tcase_add_loop_test(nodes, neighbours_compare_the_whole_set, 0, 2);
     tcase_add_test(nodes, the_restart_cycles_of_a_vi_respect_a_custom_prox);
+    tcase_add_loop_test(nodes, a_custom_prox_hides_no_valley, 0, 2);
     suite_add_tcase(suite, nodes);
     return suite;
 }

@@ -6,6 +6,7 @@
 #include "core/judge/kinds/stationary_points.h"
 
 #include "core/judge/kinds/walk_search.h"
+#include "core/preconditioner/optimality/prox_field.h"
 #include "core/preconditioner/optimality/valley_search.h"
 
 #include <math.h>
@@ -27,6 +28,13 @@ enum { SPARE_CHECKS = 2 };
 enum { VALLEY_PROBES = 40, VALLEY_HOPS = 2, SUSPECT_PROBES_MIN = 128 };
 /* The relative error of x along a valley, and the fall of f in a built-in problem, that the default tolerance allows. */
 static const double VALLEY_ERROR = 5e-3, VALLEY_GAIN = 1e-6;
+/* A tolerance for the residual allows this multiple of its root instead, up to that error. */
+static const double LOOSE_FACTOR = 10, LOOSE_ERROR_MAX = 0.3;
+/* Without restart cycles, one check tests so many better points in a row, and aims at this share of its goal. */
+enum { MOVES_MAX = 24 };
+static const double GOAL_SHARE = 0.25;
+/* A slope without a minimum can be followed until it is within so many rounding errors of x. */
+enum { RAY_ROUNDINGS = 16 };
 
 struct p2pi_stationary_points {
     p2pi_assessment waiting; /* of the tested point */
@@ -35,6 +43,8 @@ struct p2pi_stationary_points {
     unsigned probes;
     bool has_passed;            /* the evaluation point is the tested one again */
     p2pi_valley_search *valley; /* follows the Newton step */
+    p2pi_prox_field *field;     /* in place of the gradient, with a ball or a user-defined prox; otherwise NULL */
+    unsigned moves;             /* to better points in this check, with a field */
 
     /* Of the run. */
     size_t valleys;  /* that have had a better point */
@@ -55,6 +65,8 @@ p2pi_stationarity_release(p2pi_judge *self)
     self->stationarity.test = NULL;
     free(self->stationary->valley);
     self->stationary->valley = NULL;
+    free(self->stationary->field);
+    self->stationary->field = NULL;
 }
 
 void
@@ -84,7 +96,7 @@ p2pi_stationarity_note_flat(p2pi_judge *self, const double *direction)
 static void
 request(const p2pi_judge *self, bool is_ordinary, p2pi_judgement *j)
 {
-    self->s->request.measures = is_ordinary;
+    self->s->request.measures = is_ordinary && self->sums.probes != NULL;
     self->s->request.is_auxiliary = !is_ordinary;
     self->s->request.budget = 0;
     self->s->request.order = (p2pi_sketch_order){ 0 };
@@ -98,6 +110,8 @@ request_probe(const p2pi_judge *self, p2pi_judgement *j)
         p2pi_valley_search_probe(self->stationary->valley, self->sum);
     else
         p2pi_stationarity_test_probe(self->stationarity.test, self->sum);
+    if (self->stationary->field != NULL)
+        p2pi_prox_field_place(self->stationary->field, self->sum);
     self->stationary->probes++;
     request(self, false, j);
 }
@@ -106,7 +120,11 @@ request_probe(const p2pi_judge *self, p2pi_judgement *j)
 static bool
 needs_test(const p2pi_judge *self, const p2pi_assessment *a)
 {
-    if (self->stationarity.test == NULL || a->found.measure != P2P_MEASURE_GRADIENT_NORM)
+    if (self->stationarity.test == NULL)
+        return false;
+    if (self->stationary->field != NULL)
+        return true;
+    if (a->found.measure != P2P_MEASURE_GRADIENT_NORM)
         return false;
     return p2pi_meets_goal(a) ? a->estimate.kind == P2PI_IS_STATIONARY : self->s->descent.evidence != P2PI_NO_RAY;
 }
@@ -130,7 +148,7 @@ allow_probes(const p2pi_judge *self, double share)
 static p2pi_valley_demand
 valley_demand(const p2pi_judge *self)
 {
-    const double value = self->stationary->value, goal = p2pi_residual_goal(self->problem);
+    const double value = self->stationary->value;
     const double tolerance = p2pi_check_tolerance_or(self, 0);
     const bool limits_excess = p2pi_check_limits_excess(self);
     const double of_value = p2pi_problem_is_built_in(self->problem) ? VALLEY_GAIN * fabs(value) : 0;
@@ -139,7 +157,7 @@ valley_demand(const p2pi_judge *self)
         .start = p2p_view_of(self->start),
         .flat = self->stationary->flat,
         .number = self->stationary->valleys,
-        .allowed = fmin(VALLEY_ERROR * fmax(limits_excess ? 0 : tolerance / goal, 1), 1),
+        .allowed = p2pi_clip(limits_excess ? 0 : LOOSE_FACTOR * sqrt(tolerance), VALLEY_ERROR, LOOSE_ERROR_MAX),
         .value = value,
         .gain_min = fmax(of_value, limits_excess ? tolerance : 0),
     };
@@ -159,11 +177,64 @@ begin_valley(p2pi_judge *self)
     return p2pi_valley_search_new(space, valley_demand(self), &self->stationary->valley);
 }
 
-p2p_status
-p2pi_stationarity_begin(p2pi_judge *self, const p2pi_assessment *a, p2pi_judgement *j)
+/* The residual is small, but says nothing about the error. */
+static void
+withhold_success(p2pi_assessment *a)
+{
+    a->goal = NAN;
+    a->measure_value = a->found.measure_value = 1; /* an unknown error */
+    a->found.measure = P2P_MEASURE_ERROR_IN_X;
+}
+
+static bool
+needs_field(const p2pi_judge *self, const p2pi_assessment *a)
+{
+    const bool was_accepted = (self->facts.repeats && self->facts.had_converged) || self->meets_tolerance;
+
+    if (p2pi_set_is_preconditionable(self->problem) || !p2pi_check_allows_walks(self) || was_accepted)
+        return false;
+    return a->found.measure == P2P_MEASURE_RESIDUAL && (p2pi_meets_goal(a) || self->stationarity.has_failed) &&
+           self->facts.contributors == self->facts.tree_size;
+}
+
+/*
+ * With a ball or a user-defined prox, no check measures the curvature, and the method cannot restart at a better point.
+ * The root therefore takes further Newton steps from there until the goal is met again. A service cannot return such a
+ * point, because its later checks see the iterates.
+ */
+static p2p_status
+prepare_field(p2pi_judge *self, p2pi_assessment *a)
 {
     p2pi_stationary_points *s = self->stationary;
 
+    s->moves = self->stationarity.has_failed ? s->moves + 1 : 0;
+    if (s->moves > 0 && (s->moves > MOVES_MAX || self->values->is_continuous || !has_time(self))) {
+        withhold_success(a);
+        return P2P_OK;
+    }
+    P2P_TRY(p2pi_prox_field_new(self->problem, p2p_view_of(self->point), p2p_view_of(self->sum), self->sums.blocks,
+                                self->s->evidence.weight, self->work, &s->field));
+    const p2pi_precond *plain = &s->field->precond;
+    const p2pi_measurement m = { .problem = self->problem, .x = plain->origin, .g = plain->gradient };
+    const p2pi_scaled_residual r = p2pi_scaled_residual_of(&m, plain, s->field->before);
+    const p2pi_stationarity_demand demand = {
+        .start = p2p_view_of(self->start),
+        .allowed = VALLEY_ERROR,
+        .hops = (double)self->facts.hops,
+        .residual_max = INFINITY,
+        .noise = r.slope * (p2pi_meets_goal(a) ? 1 : GOAL_SHARE * a->goal / a->found.measure_value),
+    };
+
+    return p2pi_stationarity_test_new(&m, plain, plain, demand, &self->stationarity.test);
+}
+
+p2p_status
+p2pi_stationarity_begin(p2pi_judge *self, p2pi_assessment *a, p2pi_judgement *j)
+{
+    p2pi_stationary_points *s = self->stationary;
+
+    if (needs_field(self, a))
+        P2P_TRY(prepare_field(self, a));
     if (!needs_test(self, a)) {
         p2pi_stationarity_release(self);
         return P2P_OK;
@@ -196,6 +267,8 @@ static void
 return_to_tested_point(const p2pi_judge *self, p2pi_judgement *j)
 {
     self->stationary->has_passed = true;
+    if (self->stationary->field != NULL)
+        p2pi_prox_field_return(self->stationary->field);
     p2p_vec_convert(self->sum, p2pi_stationarity_test_origin(self->stationarity.test));
     request(self, false, j);
 }
@@ -206,11 +279,35 @@ move_to_better_point(p2pi_judge *self, p2pi_step_state state, p2p_view point, do
     if (state == P2PI_STEP_IS_ENDLESS && self->s->descent.probed_slope == 0)
         self->s->descent.probed_slope = slope;
     p2p_vec_convert(self->sum, point);
+    if (self->stationary->field != NULL)
+        p2pi_prox_field_place(self->stationary->field, self->sum);
     p2pi_stationarity_release(self);
     self->stationarity.has_failed = true;
     self->s->request.is_trial = false;
     self->s->backtracks = 0;
     request(self, true, j);
+}
+
+/* Returns the mean gradient at a point of the test, or the field that replaces it. */
+static p2p_view
+gradient_of(const p2pi_judge *self)
+{
+    p2pi_prox_field *field = self->stationary->field;
+    const p2p_view g = p2p_view_of(self->sum);
+
+    return field != NULL ? p2pi_prox_field_value(field, p2p_view_of(self->point), g) : g;
+}
+
+/* With a field, no check watches for a ray, whose slope the rounding errors of a growing x come to hide. */
+static bool
+hides_ray(const p2pi_judge *self)
+{
+    const p2pi_step_space *space = p2pi_stationarity_test_space(self->stationarity.test);
+    const double slope = self->s->descent.probed_slope;
+
+    return self->stationary->field != NULL && slope > 0 &&
+           slope <
+               RAY_ROUNDINGS * p2p_dtype_epsilon(self->type) * p2pi_step_distance(space, space->precond.origin, NULL);
 }
 
 /*
@@ -221,21 +318,36 @@ move_to_better_point(p2pi_judge *self, p2pi_step_state state, p2p_view point, do
 static p2p_status
 deliver_verdict(p2pi_judge *self, p2pi_judgement *j)
 {
-    const bool is_confirmed = p2pi_stationarity_test_confirms(self->stationarity.test, p2p_view_of(self->sum));
+    const bool is_confirmed = p2pi_stationarity_test_confirms(self->stationarity.test, gradient_of(self));
+    const bool is_blurred = self->stationary->is_blurred || hides_ray(self);
 
     p2pi_stationarity_release(self);
     if (!is_confirmed)
         return P2P_OK;
     self->s->descent.probed_slope = 0;
-    if (self->stationary->is_blurred) {
-        p2pi_assessment *a = &self->stationary->waiting;
-
-        a->goal = NAN;
-        a->measure_value = a->found.measure_value = 1; /* an unknown error */
-        a->found.measure = P2P_MEASURE_ERROR_IN_X;
-        a->found.stall = P2P_STALLED_BY_ROUNDING;
+    if (is_blurred) {
+        withhold_success(&self->stationary->waiting);
+        self->stationary->waiting.found.stall = P2P_STALLED_BY_ROUNDING;
     }
     return p2pi_walk_decide(self, &self->stationary->waiting, j);
+}
+
+/*
+ * A floor has only half of the digits, and so takes up that share of the residual, which a loose tolerance leaves
+ * large. Such a slope is no ray. Test: test_a_loose_tolerance_makes_no_ray_of_a_level_valley.
+ */
+static p2pi_step_state
+advance_valley(const p2pi_judge *self, double value, bool hurries)
+{
+    p2pi_valley_search *valley = self->stationary->valley;
+    const p2pi_step_state state = p2pi_valley_search_take(valley, gradient_of(self), value, hurries);
+    const double leak =
+        sqrt(p2p_dtype_epsilon(self->type)) * p2pi_stationarity_test_residual(self->stationarity.test);
+    const bool has_matrix = p2pi_stationarity_test_space(self->stationarity.test)->precond.head->has_matrix;
+
+    if (state == P2PI_STEP_IS_ENDLESS && !has_matrix && p2pi_valley_search_finding(valley).slope < leak)
+        return P2PI_STEP_IS_SHORT;
+    return state;
 }
 
 static void
@@ -245,7 +357,7 @@ continue_valley(p2pi_judge *self, p2pi_judgement *j)
     const double value = self->s->evidence.value / self->s->evidence.weight;
     const bool is_suspect = self->type == P2P_F32 || p2pi_valley_search_is_suspect(s->valley);
     const bool hurries = is_suspect ? !may_probe(self, SUSPECT_PROBES_MIN) : s->probes >= VALLEY_PROBES;
-    const p2pi_step_state state = p2pi_valley_search_take(s->valley, p2p_view_of(self->sum), value, hurries);
+    const p2pi_step_state state = advance_valley(self, value, hurries);
     const p2pi_valley_finding found = p2pi_valley_search_finding(s->valley);
 
     if (state == P2PI_STEP_NEEDS_PROBE && has_time(self))
@@ -271,7 +383,7 @@ continue_step(p2pi_judge *self, p2pi_judgement *j)
 {
     p2pi_stationarity_test *test = self->stationarity.test;
     const bool is_last = !may_probe(self, PROBES_MIN);
-    const p2pi_step_state state = p2pi_stationarity_test_take(test, p2p_view_of(self->sum), is_last);
+    const p2pi_step_state state = p2pi_stationarity_test_take(test, gradient_of(self), is_last);
     const bool passes = state == P2PI_STEP_IS_SHORT && p2pi_meets_goal(&self->stationary->waiting);
 
     if (passes)

@@ -1,7 +1,8 @@
 /*
  * Decides whether a point that meets the tolerance only by its gradient may be reported as stationary, by carrying the
  * test of core/preconditioner/optimality/stationarity_test.h over the waves of its check. precond_update.c prepares
- * the test. PROTOCOL.md: "Preconditioner updates".
+ * the test. PROTOCOL.md: "Preconditioner updates". A user-defined minimisation with a ball or its own prox has no
+ * preconditioner, and prepares the test here, for the field of prox_field.h.
  *
  * The probes travel as the points of a Newton attempt that ask for no Jacobian. Like an attempt, a test does not touch
  * the iterates, so it can be abandoned at any time: it is not checkpointed, and any new check, such as that of a new
@@ -29,7 +30,7 @@ typedef struct p2pi_stationary_points p2pi_stationary_points;
 
 p2pi_stationary_points *p2pi_stationary_points_new(p2pi_arena *arena);
 /** Root only. If `a` must wait for a test, its first probe becomes the next point. P2P_ENOMEM. */
-p2p_status p2pi_stationarity_begin(p2pi_judge *self, const p2pi_assessment *a, p2pi_judgement *j);
+p2p_status p2pi_stationarity_begin(p2pi_judge *self, p2pi_assessment *a, p2pi_judgement *j);
 /** Root only. Take the sums at a point of the test. */
 p2p_status p2pi_stationarity_conclude(p2pi_judge *self, p2pi_judgement *j);
 /** Abandon the test, if there is one. */

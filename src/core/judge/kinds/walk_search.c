@@ -41,6 +41,7 @@ typedef struct p2pi_walk_search {
     double loss;          /* the sum of f(x) - f(x_0) */
     unsigned sections;
     size_t count;
+    uint32_t focus, next_focus; /* of the current orders, and of the screen that must follow them; 0: none */
     p2pi_valley_walk valley;
     bool follows_ray;  /* the point has missed its goal, and only the valley is searched */
     bool has_valley;   /* whose first point is valley.point */
@@ -111,6 +112,7 @@ static void
 request(const p2pi_judge *self, p2p_vec point, p2pi_walk_order order, p2pi_judgement *j)
 {
     p2p_vec_copy(self->sum, p2p_view_of(point));
+    order.focus = order.stage != P2PI_NO_WALK ? self->walks->focus : 0;
     self->s->request = (p2pi_point_request){ .is_auxiliary = true, .walk = order };
     j->has_next_point = true;
 }
@@ -180,11 +182,19 @@ next_walk(const walk_search *w)
     return chosen;
 }
 
+/* The walks have found no witness. If they have contradicted the gradient, a narrower focus may still find one. */
 static void
 pass(p2pi_judge *self, p2pi_judgement *j)
 {
-    const p2pi_assessment passed = self->walks->waiting;
+    walk_search *w = self->walks;
+    const p2pi_assessment passed = w->waiting;
 
+    if (w->next_focus != 0) {
+        w->state = TESTING;
+        w->focus = w->next_focus;
+        request(self, self->point, (p2pi_walk_order){ .stage = P2PI_WALK_SCREEN }, j);
+        return;
+    }
     p2pi_walk_start_over(self);
     p2pi_check_decide(self, &passed, j);
 }
@@ -237,6 +247,7 @@ find_valley(p2pi_judge *self, double size)
         self->s->request.walk.stage == P2PI_WALK_FAN || p2pi_walk_curvature(sums, k) < FLAT_CURVATURE * size * size;
 
     w->has_valley = (is_suspect || w->follows_ray) && sums->totals.slopes == 0 && self->walker->ground.shape != NULL;
+    w->has_valley &= w->focus == 0;
     if (!w->has_valley)
         return;
     if (w->follows_ray)
@@ -340,7 +351,10 @@ take_fan(p2pi_judge *self, p2pi_judgement *j)
     find_valley(self, size * sqrt(weight));
     for (uint32_t k = 0; k < w->count; k++)
         w->walks[k] = (walk_record){ .course = p2pi_walk_course_of(sums, self->s->request.walk, k, w->limits) };
-    w->loss = w->follows_ray ? 0 : -rise_to_start(self);
+    w->loss = w->follows_ray || w->focus > 0 ? 0 : -rise_to_start(self);
+    w->next_focus = w->follows_ray ? 0
+                                   : p2pi_walk_next_focus(sums, w->focus, self->dim,
+                                                          p2pi_walk_noise(sums, self->type), w->limits.margin);
     w->survey = p2pi_walk_survey(sums);
     review_walks(self, j);
 }
@@ -569,6 +583,7 @@ p2pi_walk_decide(p2pi_judge *self, const p2pi_assessment *a, p2pi_judgement *j)
     }
     P2P_TRY(reserve(self));
     w->waiting = *a;
+    w->focus = 0;
     w->follows_ray = !p2pi_meets_goal(a);
     if (!w->follows_ray && has_climbed_from_witness(self)) {
         return_witness(self, has_returned(self) ? P2P_STALLED_BY_GRADIENT : P2P_STALLED_ABOVE_WITNESS, j);

@@ -14,8 +14,8 @@
 enum { GROWTH = 8, LADDER_STEPS = 4 };
 /* A walk on level ground ends at LEVEL_STEP_MAX, and one that still descends before a float overflows. */
 static const double FIRST_STEP = 0x1p-12, LEVEL_STEP_MAX = 0x1p12, STEP_MAX = 0x1p100;
-/* Directions of a screen and of a fan. A large problem may need fewer gradients in all, and so gets a small fan. */
-enum { SCREENED = 2, RANDOM = 8, AXES = 16, FEW_AXES = 4 };
+/* Directions of a fan. A large problem may need fewer gradients in all, and so gets a small fan. */
+enum { RANDOM = 8, AXES = 16, FEW_AXES = 4 };
 /* A change of f counts above this share of |f|, this multiple of the noise, and that of the accuracy of x. */
 static const double VALUE_SHARE = 1e-6;
 enum { NOISE_MARGIN = 10, ACCURACY_MARGIN = 10 };
@@ -26,6 +26,10 @@ enum { ABRUPTNESS = 4 };
 static const double PLATEAU_MIN = 0x1p-6;
 /* A survey ends before f has changed by this share, because a steep curve would pass for noise. */
 static const double SURVEY_SHARE = 0.1;
+/* The cloud lies on a slope, and not in noise, if its second differences are smaller than its rises by this factor. */
+enum { SMOOTHNESS = 32 };
+/* An error of the gradient counts above this share of the effect of the curvature, which is never quite constant. */
+static const double BEND_SHARE = 0x1p-4;
 /* A witness is repeated at steps that are up to this share shorter. */
 static const double CONFIRMED_SHARE = 0x1p-8;
 
@@ -34,7 +38,7 @@ static const double CONFIRMED_SHARE = 0x1p-8;
 size_t
 p2pi_walk_random_directions(size_t dim)
 {
-    return dim <= P2PI_SMALL_DIM_MAX ? RANDOM : SCREENED;
+    return dim <= P2PI_SMALL_DIM_MAX ? RANDOM : P2PI_SCREENED;
 }
 
 size_t
@@ -48,7 +52,7 @@ p2pi_walk_count(p2pi_walk_stage stage, size_t dim)
 {
     if (stage == P2PI_WALK_FAN || stage == P2PI_WALK_LADDER)
         return (uint32_t)(2 * (p2pi_walk_random_directions(dim) + p2pi_walk_axes(dim)));
-    return stage == P2PI_WALK_SCREEN ? 2 * SCREENED : 1;
+    return stage == P2PI_WALK_SCREEN ? 2 * P2PI_SCREENED : 1;
 }
 
 size_t
@@ -57,6 +61,24 @@ p2pi_walk_steps(p2pi_walk_stage stage)
     if (stage == P2PI_WALK_SECTION)
         return P2PI_SECTION_STEPS;
     return stage == P2PI_WALK_LADDER ? LADDER_STEPS : P2PI_WALK_STEPS;
+}
+
+static uint32_t
+modulus_of(uint32_t focus)
+{
+    return focus > 1 ? 1U << (31 - __builtin_clz(focus)) : 1;
+}
+
+uint32_t
+p2pi_walk_half(uint32_t focus, size_t j)
+{
+    return focus + (uint32_t)(j + 1) * modulus_of(focus);
+}
+
+bool
+p2pi_walk_is_in_focus(uint32_t focus, size_t k, bool is_stuck)
+{
+    return ((2 * k + is_stuck) ^ focus) % modulus_of(focus) == 0;
 }
 
 size_t
@@ -127,6 +149,10 @@ p2pi_walk_sums_add(p2pi_walk_sums *self, const uint8_t *bytes, size_t len)
     for (size_t j = 0; j < P2PI_CLOUD_POINTS; j++)
         self->totals.cloud[j] += p2pi_read_double(&in);
     self->totals.slopes += p2pi_read_double(&in);
+    for (size_t j = 0; j < P2PI_SCREENED; j++)
+        self->totals.error[j] += p2pi_read_double(&in);
+    for (size_t j = 0; j < P2PI_SCREENED; j++)
+        self->totals.bend[j] += p2pi_read_double(&in);
     for (size_t w = 0; w < self->count && !in.failed; w++) {
         const uint64_t length = p2pi_read_uint(&in, 1);
 
@@ -161,14 +187,20 @@ p2pi_walk_rounding(const p2pi_walk_sums *self, p2p_dtype type)
     return NOISE_MARGIN * p2p_dtype_epsilon(type) * self->totals.size;
 }
 
+/* A gradient that omits a penalty leaves a steep slope along the cloud. Test: test_a_slope_is_not_taken_for_noise. */
 double
 p2pi_walk_noise(const p2pi_walk_sums *self, p2p_dtype type)
 {
-    double noise = p2p_dtype_epsilon(type) * self->totals.size;
+    const double *cloud = self->totals.cloud;
+    double largest = fmax(fabs(cloud[0]), 0), bend = 0;
 
-    for (size_t j = 0; j < P2PI_CLOUD_POINTS; j++)
-        noise = fmax(noise, fabs(self->totals.cloud[j]));
-    return NOISE_MARGIN * noise;
+    for (size_t j = 1; j < P2PI_CLOUD_POINTS; j++) {
+        const double second = fabs(cloud[j] - 2 * cloud[j - 1] + (j > 1 ? cloud[j - 2] : 0));
+
+        largest = fmax(largest, fabs(cloud[j]));
+        bend = fmax(bend, isnan(second) ? INFINITY : second);
+    }
+    return NOISE_MARGIN * fmax(p2p_dtype_epsilon(type) * self->totals.size, fmin(largest, SMOOTHNESS * bend));
 }
 
 /* Test: test_a_check_and_its_probes_see_the_same_noise. */
@@ -305,6 +337,26 @@ p2pi_walk_has_rim(const p2pi_walk_sums *self, uint32_t walk, double level, doubl
         if (w->rise[j] > level_before(level, gain))
             return true;
     return false;
+}
+
+/* An entry has about 1 / entries of the curvature of its direction. Test: test_a_penalty_hides_no_wrong_entry. */
+uint32_t
+p2pi_walk_next_focus(const p2pi_walk_sums *self, uint32_t focus, size_t dim, double noise, double margin)
+{
+    const double entries = (double)dim / modulus_of(focus);
+    uint32_t next = 0;
+    double largest = noise;
+
+    for (size_t j = 0; j < P2PI_SCREENED && entries > 1; j++) {
+        const double error = fabs(self->totals.error[j]), bend = fabs(self->totals.bend[j]);
+        const bool is_complete = MIN(self->of[2 * j].length, self->of[2 * j + 1].length) > 1;
+
+        if (is_complete && error > fmax(largest, BEND_SHARE * bend) && entries * error * error > 8 * bend * margin) {
+            largest = error;
+            next = focus > 0 ? p2pi_walk_half(focus, j) : 1;
+        }
+    }
+    return next < 1U << (32 - P2PI_WALK_STAGE_BITS) ? next : 0;
 }
 
 /* The first step is too short to show a low curvature, so the second decides. */

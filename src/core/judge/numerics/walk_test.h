@@ -11,6 +11,10 @@
  * A site cannot tell alone whether the sum is still level, and its function may be slow far from x. Its walks therefore
  * end at 8 times the size of x, and the root orders more steps only where the sum asks for them.
  *
+ * A gradient that is wrong in one of many entries gains little along a random direction, and nothing if the kinks or
+ * bounds of the others resist. The sites therefore also compare their rises with their gradients. If the sums differ, a
+ * *focus* confines further screens to the half of the entries that differs more, until one entry is left.
+ *
  * Everything that defines a walk is the same at all sites. Steps are relative to the size of x, or of one entry.
  */
 #ifndef P2PI_WALK_TEST_H
@@ -31,10 +35,13 @@ typedef enum {
     P2PI_WALK_SECTION /* a part of one walk of the fan, in fine steps */
 } p2pi_walk_stage;
 
+enum { P2PI_WALK_STAGE_BITS = 3, P2PI_SCREENED = 2 };
+
 typedef struct {
-    uint32_t stage;  /* a p2pi_walk_stage */
-    uint32_t walk;   /* of a section. A ladder has bit j for direction j */
-    double from, to; /* its first and last step */
+    uint32_t stage : P2PI_WALK_STAGE_BITS;      /* a p2pi_walk_stage */
+    uint32_t focus : 32 - P2PI_WALK_STAGE_BITS; /* 0: none; 1: all entries; see p2pi_walk_half */
+    uint32_t walk;                              /* of a section. A ladder has bit j for direction j */
+    double from, to;                            /* its first and last step */
 } p2pi_walk_order;
 
 typedef struct {
@@ -42,6 +49,8 @@ typedef struct {
     double start;                    /* the rise to x_0 */
     double cloud[P2PI_CLOUD_POINTS]; /* the rises near x */
     double slopes;                   /* the number of sites without an objective */
+    /* The linear and quadratic part of the rises beyond the gradient's prediction, at the first step. */
+    double error[P2PI_SCREENED], bend[P2PI_SCREENED];
 } p2pi_walk_totals;
 
 /** A walk has the steps that all sites have taken. Walk 2 j follows direction j, and walk 2 j + 1 its opposite. */
@@ -68,6 +77,13 @@ uint32_t p2pi_walk_count(p2pi_walk_stage stage, size_t dim);
 /** Returns the number of steps of each walk, and the length of step j. */
 size_t p2pi_walk_steps(p2pi_walk_stage stage);
 double p2pi_walk_step(p2pi_walk_order order, size_t j);
+
+/**
+ * Returns the half of a focus that its direction j moves. The focus m + r, with a power of two m > r, has the entries k
+ * for which 2 k + (1 if k is stuck) leaves the remainder r modulo m.
+ */
+uint32_t p2pi_walk_half(uint32_t focus, size_t j);
+bool p2pi_walk_is_in_focus(uint32_t focus, size_t k, bool is_stuck);
 
 /* ---- the sums */
 
@@ -123,6 +139,11 @@ p2pi_walk_order p2pi_walk_continuation(uint32_t directions, double step);
 /** Returns the order that looks for a rim below the first step of a walk. Its sums and the walk's gain then tell. */
 p2pi_walk_order p2pi_walk_approach(uint32_t walk);
 bool p2pi_walk_has_rim(const p2pi_walk_sums *self, uint32_t walk, double level, double gain);
+/**
+ * Returns the focus of the next screen if the rises contradict the gradient by more than `noise`, so that a single
+ * entry might gain the margin. Returns 0 if they do not, or if no narrower focus exists.
+ */
+uint32_t p2pi_walk_next_focus(const p2pi_walk_sums *self, uint32_t focus, size_t dim, double noise, double margin);
 /** Returns the lower walk of the random direction with the least curvature. */
 uint32_t p2pi_walk_flattest(const p2pi_walk_sums *self, size_t dim);
 /** Returns the second derivative of the sum of f along the direction of a walk, or infinity. It needs an objective. */

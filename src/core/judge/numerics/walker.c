@@ -2,6 +2,7 @@
 #include "core/judge/numerics/walker.h"
 
 #include "core/base/crc32.h"
+#include "core/base/numeric/probe_direction.h"
 #include "core/problem/limits.h"
 
 #include <float.h>
@@ -91,19 +92,21 @@ has_free_zero(const p2pi_walk_ground *ground)
 /*
  * Turn a vector of the preconditioned variables into a direction as long as x, in which the flat ones then prevail. It
  * moves either the stuck entries alone, or none that a bound or a kink holds, because its slope would hide all others.
+ * A focus other than 0 selects the entries instead.
  */
 static void
-shape_direction(const p2pi_walk_ground *ground, bool is_for_stuck, double *v)
+shape_direction(const p2pi_walk_ground *ground, bool is_for_stuck, uint32_t focus, double *v)
 {
-    const bool has_shape = ground->shape != NULL && !is_for_stuck; /* it leaves out the held entries */
+    const bool has_shape = ground->shape != NULL && !is_for_stuck && focus == 0; /* it leaves out the held entries */
     double size = 0, length = 0, largest = 0;
 
     if (has_shape)
         ground->shape(ground->user, v);
     for (size_t k = 0; k < ground->x.dim; k++) {
         const double x_k = p2p_vec_get(ground->x, k), t_k = scale_of(ground, k);
+        const bool moves = is_for_stuck ? is_stuck(ground, k) : !is_held(ground, k);
 
-        if (is_for_stuck ? !is_stuck(ground, k) : is_held(ground, k))
+        if (!(focus > 0 ? p2pi_walk_is_in_focus(focus, k, is_stuck(ground, k)) : moves))
             v[k] = 0;
         v[k] *= has_shape ? 1 : t_k;
         size += x_k / t_k * (x_k / t_k);
@@ -165,12 +168,13 @@ orient(p2pi_walker *self, size_t j)
         return;
     self->oriented = j + 1;
     if (j < randoms) {
+        const uint32_t focus = self->order.focus > 0 && j < P2PI_SCREENED ? p2pi_walk_half(self->order.focus, j) : 0;
         p2p_random random = p2p_random_open(j, 0, 0, P2P_STREAM_METHOD);
 
         p2p_random_uniform(&random, dim, v);
         for (size_t k = 0; k < dim; k++)
-            v[k] -= 0.5;
-        shape_direction(ground, j == STUCK_DIRECTION && has_stuck_entry(ground), v);
+            v[k] = focus > 0 ? p2pi_direction_entry(k, 0) : v[k] - 0.5; /* a focus must not overlook any entry */
+        shape_direction(ground, j == STUCK_DIRECTION && has_stuck_entry(ground), focus, v);
         follow_edge(self);
         return;
     }
@@ -432,6 +436,26 @@ p2pi_walker_next(p2pi_walker *self)
     return false;
 }
 
+/*
+ * The first two steps of a walk separate the error of the gradient from the curvature. The opposite walk does not
+ * suffice for that, because bounds let it move other entries.
+ */
+static void
+compare_with_gradient(const p2pi_walker *self, double value)
+{
+    const bool is_first_order = self->order.stage == P2PI_WALK_SCREEN || self->order.stage == P2PI_WALK_FAN;
+
+    if (!is_first_order || self->index < FIRST_STEP_INDEX || walk_at(self) >= 2 * P2PI_SCREENED || step_at(self) > 1)
+        return;
+    const double ratio = p2pi_walk_step(self->order, 1) / p2pi_walk_step(self->order, 0);
+    const double excess = value - (self->value - self->psi) - slope_to_point(self, self->ground.gradient);
+    const double share = excess / (ratio * (ratio - 1));
+    const size_t w = walk_at(self);
+
+    self->sums->totals.error[w / 2] += (w % 2 ? -1 : 1) * (step_at(self) == 0 ? ratio * ratio : -1) * share;
+    self->sums->totals.bend[w / 2] += (step_at(self) == 0 ? -ratio : 1) * share;
+}
+
 void
 p2pi_walker_take(p2pi_walker *self, double value, p2p_view g)
 {
@@ -439,6 +463,8 @@ p2pi_walker_take(p2pi_walker *self, double value, p2p_view g)
     const double psi = regulariser_at(self, y);
     const double rise = isnan(self->value) ? slope_to_point(self, g) + psi - self->psi : value + psi - self->value;
 
+    if (!isnan(self->value))
+        compare_with_gradient(self, value);
     add_rise(self, isfinite(rise) && !isnan(self->psi) ? rise : NAN);
 }
 

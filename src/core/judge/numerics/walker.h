@@ -7,6 +7,7 @@
 typedef struct {
     p2p_problem *problem;
     p2p_view x, start; /* the tested point, and x_0 */
+    p2p_view gradient; /* of this site at x */
     /** Returns t_k, which is about H_kk^(-1/2). NULL: 1. */
     double (*scale)(const void *user, size_t k);
     /** Multiply v by some M for which M M' is about the inverse Hessian, or NULL to use the scales. */

@@ -85,6 +85,7 @@ p2pi_check_begin_walk(p2pi_judge *self)
     self->walker->ground = (p2pi_walk_ground){ .problem = self->problem,
                                                .x = p2p_view_of(self->point),
                                                .start = p2p_view_of(self->start),
+                                               .gradient = p2p_view_of(self->sums.own),
                                                .scale = has_scales ? scale_of : NULL,
                                                .shape = has_shape ? shape : NULL,
                                                .user = &self->precond,
