@@ -25,6 +25,8 @@ enum { RAY_GROWTH = 4 };
 static const double GROWTH_MAX = 1e10;
 /* Scaled columns have curvatures near 1. A way of so many slopes may have followed noise along collinear ones. */
 enum { DRIFT_MAX = 32 };
+/* Below this curvature, a direction is very flat, and the checks would need many cycles to cover that way again. */
+static const double FLAT_CURVATURE = 1e-4;
 /*
  * After the curvature was measured, b must pass within so many trips, and within this share of the extent or, in
  * floats, about the length of a probe.
@@ -269,6 +271,23 @@ settled_error(const p2pi_lbfgs_verdict *self)
     return fmin(factor * aim, testable >= aim ? testable : INFINITY);
 }
 
+/*
+ * With the least curvature mu, f cannot fall by more than slope^2 / (2 mu). A move along collinear columns gains
+ * nothing, so a greater fall proves that a long way was needed, and is no drift.
+ * Test: seed 597449 of transformed_problems.py.
+ */
+static void
+raise_usual_least(p2pi_lbfgs_verdict *self)
+{
+    const p2pi_model_head *h = self->model->head;
+    p2pi_verdict_progress *p = self->progress;
+    const double slope = h->slope + sqrt(h->noise * (double)self->model->b.dim);
+    const double rounding = sqrt(epsilon_of(self)) * h->largest_value;
+    const double least = objective_of(self) - slope * slope / (2 * FLAT_CURVATURE) - rounding;
+
+    p->usual_least = p->largest_slope > 0 ? fmax(p->usual_least, least) : least;
+}
+
 /* `gradients` is the mean length of those of the nodes. */
 static void
 move_anchor(p2pi_lbfgs_verdict *self, double gradients)
@@ -340,6 +359,8 @@ judge_point(p2pi_lbfgs_verdict *self, const p2pi_trip_numbers *sums, double node
     const bool is_noise =
         p->failures >= FAILURES_MAX && (h->gain == 0 || h->error <= sqrt(epsilon_of(self)) / ERROR_SHARE * h->size);
 
+    if (p2pi_problem_is_built_in(self->problem))
+        raise_usual_least(self);
     move_anchor(self, sums->size / nodes);
     p->settled = h->error <= settled_error(self) ? p->settled + 1 : 0;
     p->seems_zero = point + h->error <= ERROR_SHARE * sqrt(epsilon_of(self)) * h->size;
@@ -477,10 +498,13 @@ p2pi_lbfgs_verdict_start_of_checks(const p2pi_lbfgs_verdict *self)
     const double mu = p->convexity;
     const bool may_be_ray = p->growth > RAY_GROWTH || (p->is_exhausted && !p->has_fallen);
     const bool refutes_mu = mu > 0 && self->model->head->least_secant < MU_SHARE * mu;
-    const bool has_drifted = p->lacks_bound && self->model->head->size > DRIFT_MAX * p->largest_slope;
+    const bool is_far = p->lacks_bound && self->model->head->size > DRIFT_MAX * p->largest_slope;
 
-    if (p2pi_problem_is_built_in(self->problem))
+    if (p2pi_problem_is_built_in(self->problem)) {
+        const bool has_drifted = is_far && !(objective_of(self) < p->usual_least);
+
         return p2p_view_of(has_drifted ? self->model->start : self->model->b);
+    }
     if (may_be_ray || refutes_mu || p->has_missed_axis || p->is_lopsided)
         return p2p_view_of(self->model->start);
     if (!p->seems_zero)

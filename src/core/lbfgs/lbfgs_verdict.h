@@ -24,7 +24,10 @@ typedef struct {
     double convexity;                  /* the mean of those that the nodes have declared */
     double anchor_slope, anchor_size;  /* |slope| and |b - x_0| at the *anchor*: where the slope has last halved */
     double growth;                     /* of |b - x_0| since then. It rises on a ray */
-    double moved;                      /* the length of all steps since the final test */
+    union {
+        double moved;       /* a user's problem: the length of all steps since the final test */
+        double usual_least; /* a built-in one: a lower bound on f*, unless some direction is very flat */
+    };
     bool wants_test;
     bool has_fallen;      /* the slope is small, compared with the first or with the gradients of the nodes */
     bool seems_zero;      /* the solution may be 0, which the checks recognise only if they begin there */
