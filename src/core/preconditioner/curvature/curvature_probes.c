@@ -104,7 +104,7 @@ struct p2pi_curvature_probes {
     p2pi_curvature_sums sums;
     const p2pi_scales *centres; /* of the variables in which the scales are measured, or NULL */
     p2p_view x, g;              /* the point of the check, and the gradient of this node there */
-    const double *origin;       /* origin of the current preconditioner */
+    p2pi_precond precond;       /* a view of the current preconditioner */
     stage stage;
     size_t probe;          /* index within the stage; in SCALES, HESSIAN and SKETCH, probe 0 is at `base` */
     size_t passes;         /* index of the current SCALES pass */
@@ -116,6 +116,7 @@ struct p2pi_curvature_probes {
     bool lacks_unit;       /* x is 0, and no probe has changed the gradient */
     double precision;      /* relative error of this node's gradients */
     double length;         /* probe length, in the preconditioned norm */
+    double extent;         /* in HESSIAN: the result of preconditioned_extent */
     double size;           /* in SCALES: magnitude of x and g in the scaled variables */
     double *t;             /* the scales of this node */
     uint8_t *is_flat;      /* for each entry: the probes have not changed its gradient */
@@ -261,7 +262,7 @@ shortest_probe(const p2pi_curvature_probes *self)
         return 0;
     for (size_t k = 0; self->sums.head.cycle != 0 && k < self->dim; k++)
         if (has_common_scales || !self->is_flat[k]) /* the local scale of a flat entry is arbitrary */
-            move = p2pi_fmax(move, fabs(x_at(self, k) - self->origin[k]) / self->t[k]);
+            move = p2pi_fmax(move, fabs(x_at(self, k) - self->precond.origin[k]) / self->t[k]);
     return short_share(self) * move;
 }
 
@@ -442,7 +443,7 @@ begin_long_pass(p2pi_curvature_probes *self)
         return false;
     for (size_t k = 0; k < self->dim; k++)
         if (!self->is_flat[k])
-            squares += pow((x_at(self, k) - self->origin[k]) / self->t[k], 2);
+            squares += pow((x_at(self, k) - self->precond.origin[k]) / self->t[k], 2);
     self->longer = fmax(sqrt(squares / (double)self->dim) / self->length, 1);
     if (self->longer == 1)
         return false;
@@ -729,7 +730,11 @@ longest_feasible_move(const p2pi_curvature_probes *self, size_t k, double shift)
     return FRACTION_TO_BOUNDARY * p2pi_fmin(half_width(self, k), slack + moved);
 }
 
-/* Returns the probe length along column j of T, shortened to fit the bounds of every entry that is not fixed. */
+/*
+ * Returns the probe length along column j of T, shortened to fit the bounds of every entry that is not fixed. A move
+ * along a flat valley is long only in x / t, and a share of that would take a probe far up the steep sides, where the
+ * curvature is quite different. Test: seed 596674 of transformed_problems.py.
+ */
 static double
 probe_length_along_column(const p2pi_curvature_probes *self, size_t j)
 {
@@ -741,7 +746,7 @@ probe_length_along_column(const p2pi_curvature_probes *self, size_t j)
         reach = p2pi_fmax(reach, fabs(self->face.basis[k * self->dim + j]) / self->t[k]);
         size = p2pi_fmax(size, fabs(x_at(self, k)) / self->t[k]);
     }
-    length = fmax(self->length, shortest_probe(self) / reach);
+    length = fmax(self->length, fmin(shortest_probe(self) / reach, short_share(self) * self->extent));
     /* Near x = 0, the probes must still rise above the noise. */
     const double shift = fmax(BASE_SHIFT_MAX * size, self->length);
 
@@ -754,10 +759,31 @@ probe_length_along_column(const p2pi_curvature_probes *self, size_t j)
     return length;
 }
 
+/*
+ * Returns |R (x - origin)| + |t g|. The gradient counts because its errors, as with finite differences, do not vanish
+ * with the move. Test: test_a_line_is_fitted_to_unix_milliseconds.
+ */
+static double
+preconditioned_extent(p2pi_curvature_probes *self)
+{
+    double move = 0;
+
+    for (size_t i = 0; i < self->dim; i++) {
+        double z_i = 0;
+
+        for (size_t k = i; k < self->dim; k++)
+            z_i += p2pi_precond_factor(&self->precond, i, k) * (x_at(self, k) - self->precond.origin[k]);
+        move = hypot(move, z_i);
+        self->work.change[i] = g_at(self, i) * self->t[i];
+    }
+    return move + p2p_vec_norm2(view(self->dim, self->work.change));
+}
+
 /* Choose a base point far enough from the bounds for all Hessian probes. */
 static void
 begin_hessian(p2pi_curvature_probes *self)
 {
+    self->extent = preconditioned_extent(self);
     p2p_vec_zero(vec(self->dim, self->work.change));
     for (size_t j = 0; j < self->dim; j++) {
         const double length = probe_length_along_column(self, j);
@@ -805,7 +831,7 @@ take_for_line(p2pi_curvature_probes *self, p2p_view g)
     double slope = self->sums.head.slopes[self->probe];
 
     for (size_t k = 0; k < self->dim; k++)
-        slope += p2pi_vector_entry(g, k) * (x_at(self, k) - self->origin[k]);
+        slope += p2pi_vector_entry(g, k) * (x_at(self, k) - self->precond.origin[k]);
     self->sums.head.slopes[self->probe] = slope;
     if (++self->probe < P2PI_LINE_PROBES)
         return;
@@ -834,7 +860,7 @@ take_for_flat(p2pi_curvature_probes *self, p2p_view g)
 void
 p2pi_curvature_probes_begin(p2pi_curvature_probes *self, const p2pi_precond *precond, p2p_view x, p2p_view g)
 {
-    self->origin = precond->origin;
+    self->precond = *precond;
     self->sketch = NULL;
     self->flat = NULL;
     self->has_long_pass = precond->head->asks_long_probes;
@@ -893,7 +919,7 @@ entry_of_probe(const p2pi_curvature_probes *self, size_t k, double length)
     if (self->stage == NOISE)
         return x_k * (1 + NOISE_ROUNDINGS * fmin(self->precision, FLT_EPSILON) * p2pi_direction_entry(k, 0));
     if (self->stage == LINE)
-        return self->origin[k] + (x_k - self->origin[k]) * (double)self->probe / P2PI_LINE_PROBES;
+        return self->precond.origin[k] + (x_k - self->precond.origin[k]) * (double)self->probe / P2PI_LINE_PROBES;
     if (self->stage == FLAT)
         return x_k + self->flat->length *
                          p2pi_vector_entry(p2p_view_of(p2pi_nth(self->flat->basis.columns, self->probe)), k);
