@@ -115,8 +115,9 @@ p2pi_check_first_delay_max(const p2pi_judge *self)
 /*
  * After a missed goal, end P2PI_CHECKS_DELAY_CYCLES if progress is slow. A large built-in problem is already well
  * scaled, and is often solved before a sketch could pay off. Cycles therefore start only if the run would need more
- * than CYCLES_PRICE further hops at its average rate so far, assuming that the relative measure began near 1.
- * Test: tests/cli/cases/run-correlated-columns.
+ * than CYCLES_PRICE further hops at its average rate so far, assuming that the relative measure began near 1, or if
+ * it has stalled, which that average would hide for long.
+ * Tests: tests/cli/cases/run-correlated-columns, seed 597603 of transformed_problems.py.
  */
 bool
 p2pi_check_enable_cycles_if_slow(p2pi_judge *self, const p2pi_findings *found)
@@ -127,7 +128,8 @@ p2pi_check_enable_cycles_if_slow(p2pi_judge *self, const p2pi_findings *found)
 
     if (!(self->flags & P2PI_CHECKS_DELAY_CYCLES) || p2pi_check_wants_curvature(self))
         return false;
-    self->s->is_slow = spent * missing > CYCLES_PRICE * fmax(digits - missing, 0);
+    self->s->is_slow =
+        p2pi_check_has_stalled(&self->s->history) || spent * missing > CYCLES_PRICE * fmax(digits - missing, 0);
     return self->s->is_slow;
 }
 
@@ -514,6 +516,9 @@ follow_ray(p2pi_judge *self, const p2pi_measurement *m, const p2pi_precond *next
     forget_slope_in_old_norm(self, m, next);
     if (!self->s->request.is_trial && !self->stationarity.has_failed && !self->is_after_leg && !self->is_witness)
         p2pi_descent_ray_follow(ray, m, next, p2p_view_of(self->start));
+    /* The probes can resolve a curvature below the precision. Test: test_a_flat_direction_is_followed. */
+    if (ray->evidence == P2PI_RAY_IS_SHOWN && e->distance > 0)
+        ray->evidence = P2PI_RAY_IS_LIKELY;
     if (e->kind != P2PI_IS_STATIONARY && e->kind != P2PI_IS_IMPRECISE)
         return;
     const bool hides_slope =
@@ -717,6 +722,16 @@ idles_at_noise(const p2pi_judge *self, const p2pi_newton_result *e)
 }
 
 /*
+ * Rounds hardly move along a direction in which the matrix is far too steep, and only another Hessian can help. The
+ * cycles of a small problem are short anyway. Test: seed 622047 of transformed_problems.py.
+ */
+static bool
+idles_with_matrix(const p2pi_judge *self, const p2pi_newton_result *e)
+{
+    return e->is_unresolved && self->dim > SHORTEST_CYCLE;
+}
+
+/*
  * Returns the hops until the next check when checks measure the curvature. A matrix is unreliable until two checks
  * agree on it, so cycles stay short until then and may double in length afterwards. Without cycles, a few checks run
  * back to back, since they only refine the matrix. A check that made progress is also followed immediately if its
@@ -733,7 +748,7 @@ p2pi_check_delay_with_matrix(const p2pi_judge *self, const p2pi_newton_result *e
         return self->s->history.fit.delay > 0 ? fmin(usual, self->s->history.fit.delay) : usual;
     if ((isnan(e->error) || lacks_only_confirmation(self, e)) && self->s->history.since == 0)
         return 0;
-    if (idles_at_noise(self, e) && self->s->history.since < REFINING_CHECKS)
+    if ((idles_at_noise(self, e) || idles_with_matrix(self, e)) && self->s->history.since < REFINING_CHECKS)
         return 0;
     if (has_cycles(self))
         return e->is_confirmed && !e->is_at_radius ? fmax(fmin(usual, CYCLE_GROWTH * last), shortest) : shortest;

@@ -62,6 +62,12 @@ enum { SCALES_NOISE_MARGIN = 64 };
 enum { VALLEY_DAMPING = 100 };
 /* A point that is better by this factor ends a stall. */
 enum { STALL_GAIN = 10 };
+/* The relative error of a measured Hessian is this power of the gradient precision (curvature_probes.c). */
+static const double HESSIAN_ERROR_POWER = 0.25;
+/* A curvature is resolved if it is this multiple of that error. */
+enum { RESOLVED_MARGIN = 8 };
+/* A change of the matrix that spans this ratio is near FLOAT_RESOLUTION, so the least curvature may be lower still. */
+static const double UNRESOLVED_CHANGE = 1e-5;
 /* A point beyond this fraction of the trust radius is considered to be stopped by it. */
 static const double RADIUS_SHARE = 0.9;
 
@@ -359,6 +365,28 @@ estimate_suboptimality(const space *s, double decrement, double noise)
     return fmax(AGREEMENT * (decrement + noise) * (decrement + noise) / 2, decrease);
 }
 
+/*
+ * Returns the distance |D p| to the minimum along the Newton step, or 0 if the probes have resolved no curvature there.
+ * This uses the measured Hessian, because with the floor of the matrix even a ray would have a minimum.
+ * Test: seed 596554 of transformed_problems.py.
+ */
+static double
+distance_to_minimum(const space *s)
+{
+    const size_t dim = s->dim;
+    const double resolution = RESOLVED_MARGIN * pow(s->m->sums->head.precision, HESSIAN_ERROR_POWER);
+    double *step = s->work, *change = s->work + dim; /* in the variables R x */
+
+    unpack_factor(s->last, s->a);
+    multiply(s, dim, 1, plain(s->a, dim), plain(s->step, 1), step);
+    multiply(s, dim, 1, plain(s->hessian, dim), plain(step, 1), change);
+    const double bend = dot(dim, step, change);
+
+    if (!(bend > resolution * dot(dim, step, step)))
+        return 0;
+    return dot(s->face.rank, s->z, s->z) / bend * p2pi_regulariser_norm(s->regulariser, s->step, s->work);
+}
+
 /* ---- curvature on the face, relative to the previous preconditioner */
 
 typedef struct {
@@ -389,15 +417,16 @@ eigenvalues_on_face(const space *s, const p2pi_precond *precond, const double *b
 
 /*
  * Returns the least eigenvalue of A on the face. It is NaN if the new matrix and the last one differ there by more
- * than the factor AGREEMENT.
+ * than the factor AGREEMENT. Sets *is_unresolved as in p2pi_newton_result.
  */
 static double
-confirmed_curvature(space *s)
+confirmed_curvature(space *s, bool *is_unresolved)
 {
     range change;
 
     p2pi_active_face_build(&s->face, s->last, s->next->held, 0);
     change = eigenvalues_on_face(s, s->next, NULL, false);
+    *is_unresolved = change.least < UNRESOLVED_CHANGE * change.largest;
     if (!(change.least >= 1 / AGREEMENT && change.largest <= AGREEMENT))
         return NAN;
     return eigenvalues_on_face(s, s->last, s->hessian, false).least;
@@ -560,8 +589,11 @@ classify_by_step(space *s, p2pi_demand demand, double size, p2pi_newton_result *
     out->is_at_noise = decrement <= noise_margin(m, demand) * noise;
     if (s->is_solved_by_zero)
         out->residual = 0;
-    curvature = confirmed_curvature(s);
+    const double distance = distance_to_minimum(s);
+
+    curvature = confirmed_curvature(s, &out->is_unresolved);
     out->is_confirmed = !isnan(curvature);
+    out->distance = out->is_confirmed ? distance : 0;
     /* Entries at the level of rounding also make a point stationary, so the verdict alone does not tell. */
     out->is_flat = !(curvature > 1 / AGREEMENT) || largest_stretch(s) > P2PI_HIDING_STRETCH;
     if (demand.has_stalled && out->residual <= fmin(goal, p2pi_residual_goal(m->problem)) && out->progress <= goal)
@@ -635,9 +667,12 @@ estimate_with_matrix(void *context)
     const double size = p2pi_regulariser_norm(s->regulariser, s->m->x, s->work);
 
     s->next->head->size = size + r.slope;
-    s->next->head->damping = DAMPING * ratio(r.slope, size + r.slope);
     if (is_measured)
         classify_by_step(s, job->demand, size, out);
+    /* Nearly collinear columns put the minimum so far away that a radius relative to x would take many cycles. */
+    if (out->kind == P2PI_UNSOLVED && out->is_at_radius)
+        s->next->head->size = fmax(s->next->head->size, out->distance);
+    s->next->head->damping = DAMPING * ratio(r.slope, s->next->head->size);
     if (offset_hides_error(s, size, out))
         out->kind = P2PI_UNSOLVED;
     const bool lacks_estimate = out->kind == P2PI_IS_STATIONARY || out->kind == P2PI_IS_IMPRECISE;
@@ -729,6 +764,7 @@ p2pi_precond_build(const p2pi_measurement *m, const p2pi_precond *last, p2pi_dem
         p2pi_arena_destroy(&workspace);
         return P2P_ENOMEM;
     }
+    out->is_at_radius = is_at_radius(&s);
     memset(next->head, 0, p2pi_precond_bytes(dim, has_matrix));
     memcpy(next->origin, m->x, dim * sizeof *m->x);
     memcpy(next->gradient, m->g, dim * sizeof *m->g);
@@ -749,7 +785,6 @@ p2pi_precond_build(const p2pi_measurement *m, const p2pi_precond *last, p2pi_dem
         estimate_with_scales(&s, demand, out);
     if (is_refuted(&s, demand, out))
         out->kind = P2PI_UNSOLVED;
-    out->is_at_radius = is_at_radius(&s);
     p2pi_arena_destroy(&workspace);
     return P2P_OK;
 }

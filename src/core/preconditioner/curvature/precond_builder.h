@@ -35,14 +35,16 @@ typedef enum {
 
 typedef struct {
     p2pi_solution_kind kind;
-    double error;      /* NaN if no Hessian was measured */
-    double excess;     /* a cautious estimate of f - f*; valid if `error` is */
-    double residual;   /* in the variables x / t */
-    double progress;   /* Newton decrement relative to |x / t|; without a Hessian, the residual */
-    bool is_confirmed; /* with a matrix: two checks agree on the curvature */
-    bool is_flat;      /* some direction has so little curvature that the residual can hide a large error */
-    bool is_at_noise;  /* the gradient is within its rounding errors */
-    bool is_at_radius; /* x is at the edge of the trust region, so a longer cycle would not have helped */
+    double error;       /* NaN if no Hessian was measured */
+    double excess;      /* a cautious estimate of f - f*; valid if `error` is */
+    double residual;    /* in the variables x / t */
+    double progress;    /* Newton decrement relative to |x / t|; without a Hessian, the residual */
+    double distance;    /* to the minimum along the Newton step, in x / t; 0 unless the curvature there is known */
+    bool is_confirmed;  /* with a matrix: two checks agree on the curvature */
+    bool is_unresolved; /* some direction is too flat for one Hessian, so the matrix may be far too steep */
+    bool is_flat;       /* some direction has so little curvature that the residual can hide a large error */
+    bool is_at_noise;   /* the gradient is within its rounding errors */
+    bool is_at_radius;  /* x is at the edge of the trust region, so a longer cycle would not have helped */
 } p2pi_newton_result;
 
 /** The tolerance, and observations that relax or veto a verdict. Filled in by criterion_newton.c. */
