@@ -120,6 +120,8 @@ REQUIRED += [592305, 592453, 592457, 592555, 592667]
 REQUIRED += [stochastic_games.FIRST_SEED + k for k in range(6)]
 # Nearly collinear columns or an offset put the minimum far along a flat valley, which must not cost many cycles.
 REQUIRED += [596245, 596554, 596674, 597449, 597603, 622047]
+# Far along such a valley, the residual is small too early, and cancellation looks like single precision.
+SAMPLE += [622201, 622974, 631732]
 SAMPLE += REQUIRED
 # The name, the loss and its slope, as functions of the scores and the labels.
 LOSSES = [

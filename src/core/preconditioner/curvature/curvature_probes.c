@@ -564,6 +564,9 @@ precision_slope(const p2pi_curvature_probes *self, p2p_view g, size_t k)
  * An application may compute in floats although its vectors hold doubles, and probes sized for doubles would then
  * measure only rounding errors. The symptom is that the two long probes give the same slope and the short one a
  * different slope. If most entries show it, single precision is assumed. Test: the_slopes_of_a_gradient_show_floats.
+ *
+ * Large terms that cancel disturb the short probe in doubles too, whereas floats leave its gradient unchanged or
+ * disturb it far more. Test: seed 631732 of transformed_problems.py.
  */
 static void
 take_for_precision(p2pi_curvature_probes *self, p2p_view g)
@@ -571,6 +574,7 @@ take_for_precision(p2pi_curvature_probes *self, p2p_view g)
     double *const slopes[PRECISION_PROBES - 1] = { self->work.change, self->work.move };
     size_t moved = 0;
     size_t coarse = 0;
+    double size = 0;
 
     if (self->probe < PRECISION_PROBES - 1) {
         for (size_t k = 0; k < self->dim; k++)
@@ -578,9 +582,13 @@ take_for_precision(p2pi_curvature_probes *self, p2p_view g)
         self->probe++;
         return;
     }
+    for (size_t k = 0; p2pi_curvature_has_hessian(&self->sums) && k < self->dim; k++)
+        size = p2pi_fmax(size, fabs(x_at(self, k)) / self->t[k]);
     for (size_t k = 0; k < self->dim; k++) {
         const double slope = fabs(slopes[1][k]);
-        const double rounding = SLOPE_ROUNDINGS * DBL_EPSILON * fabs(g_at(self, k)) / PRECISION_LENGTHS[0];
+        const double cancelled = size > 0 && slopes[0][k] != 0 ? size / self->t[k] : 0;
+        const double rounding =
+            SLOPE_ROUNDINGS * DBL_EPSILON * (fabs(g_at(self, k)) + cancelled) / PRECISION_LENGTHS[0];
 
         moved += slope > 0;
         coarse += fabs(precision_slope(self, g, k) - slopes[1][k]) < SLOPES_AGREE * slope &&
