@@ -112,6 +112,8 @@ SAMPLE += [597749, 633533, 632679, 634989]
 REQUIRED += [597046, 652174, 596113, 650189]
 # The displacement saturates a loss.
 REQUIRED += [681253]
+# The minimum is thousands of spans away.
+SAMPLE += [621264]
 # An offset leaves a VI few digits, and the order of summation changes a gradient that the walk test repeats.
 REQUIRED += [590481, 592639]
 # These run out of rounds if they idle at the noise level, or get no Newton attempt after the hand-over.

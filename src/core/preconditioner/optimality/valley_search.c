@@ -481,6 +481,18 @@ last_margin(const p2pi_valley_search *self)
 }
 
 /*
+ * Returns true if f has fallen as the slope predicts, but not yet by enough to count. Nearly equal columns can put the
+ * minimum thousands of spans away. Test: seed 621264.
+ */
+static bool
+promises_gain(const p2pi_valley_search *self, double slope, double value)
+{
+    const double fall = self->demand.value - value;
+
+    return slope < self->slope / 2 && fall > -self->slope * self->stride / 2 && fall < self->demand.gain_min;
+}
+
+/*
  * A slope that fades without changing its sign belongs to an infimum, as with separable data, and is no error. One that
  * is lost in the noise at x may still appear beside a saddle point. If f has clearly fallen, the slope may only have
  * faded because the straight line has left the floor (seed 583127).
@@ -490,7 +502,7 @@ take_stride(p2pi_valley_search *self, double slope, double value)
 {
     const double margin = NOISE_MARGIN * self->noise * (1 + self->stride / self->size);
     const bool has_slope = self->reached_slope < -NOISE_MARGIN * self->error;
-    const bool is_last = self->stride >= SPANS_MAX * self->span;
+    const bool is_last = self->stride >= SPANS_MAX * self->span && !promises_gain(self, slope, value);
 
     if (is_contradicted(self, slope, value) || !(has_slope || slope < -margin))
         return P2PI_STEP_IS_SHORT;
