@@ -99,10 +99,10 @@ p2pi_valley_walk_take(p2pi_valley_walk *self, p2pi_judge *judge)
     if (!p2pi_check_sums_are_finite(&judge->sums))
         return false;
     find_step(self, judge, step);
-    if (falls) {
+    if (falls)
         p2p_vec_copy(self->point, y);
+    if (falls || self->strides == 0)
         self->noise = noise;
-    }
     if (falls || !(self->length * self->last_slope > noise) || self->corrections++ == CORRECTIONS_MAX) {
         self->corrections = 0;
         self->place = next_place(self, mark, falls);
@@ -121,4 +121,10 @@ bool
 p2pi_valley_walk_has_minimum(const p2pi_valley_walk *self)
 {
     return self->is_last && self->best.gain > CLEAR_FALL * self->noise;
+}
+
+bool
+p2pi_valley_walk_has_risen(const p2pi_valley_walk *self)
+{
+    return self->best.gain == 0 && -self->behind.gain > self->margin + CLEAR_FALL * self->noise;
 }

@@ -23,7 +23,7 @@ typedef struct {
     p2pi_valley_mark best, behind;
     unsigned strides, corrections;
     bool is_last;
-    double noise;                  /* of f at the lowest point */
+    double noise;                  /* of f at the lowest point, or else at the first stride */
     double length;                 /* of a Newton step, as a multiple of that which the matrix suggests */
     double last_value, last_slope; /* the sum of f before the latest one, and its slope along the suggested step */
 } p2pi_valley_walk;
@@ -40,5 +40,7 @@ void p2pi_valley_walk_begin(p2pi_valley_walk *self, const p2pi_judge *judge, p2p
 bool p2pi_valley_walk_take(p2pi_valley_walk *self, p2pi_judge *judge);
 /** After the last point: returns true if the fall has ended, and not because rounding errors have hidden it. */
 bool p2pi_valley_walk_has_minimum(const p2pi_valley_walk *self);
+/** After the last point: returns true if the first stride has led clearly uphill, and no other has gained anything. */
+bool p2pi_valley_walk_has_risen(const p2pi_valley_walk *self);
 
 #endif

@@ -272,6 +272,8 @@ take_valley(p2pi_judge *self, p2pi_judgement *j)
         w->is_witness_start = false;
         restart_at_witness(self, w->valley.best.gain - w->valley.margin, j);
     } else {
+        if (w->follows_ray && p2pi_valley_walk_has_risen(&w->valley)) /* x is near a distant minimum */
+            self->s->descent = (p2pi_descent_ray){ 0 };
         w->state = RETURNING_TO_POINT;
         request(self, w->tested, (p2pi_walk_order){ 0 }, j);
     }
