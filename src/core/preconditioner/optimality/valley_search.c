@@ -440,9 +440,21 @@ locate_minimum(p2pi_valley_search *self)
     return self->finding.is_blurred ? P2PI_STEP_IS_SHORT : settle_at(self, stride, P2PI_STEP_IS_LONG);
 }
 
+/*
+ * Returns the slope at this place that comes only from having left the floor, as the rest of the gradient shows.
+ * Tests: seeds 652174 and 741964.
+ */
+static double
+slope_of_sides(const p2pi_valley_search *self, double place)
+{
+    return pow(p2pi_step_slope(self->space, self->change), 2) / place;
+}
+
 static p2pi_step_state
 take_sample(p2pi_valley_search *self, double slope, bool hurries)
 {
+    if (self->sampled == &self->entrance)
+        slope -= slope_of_sides(self, self->entrance.centre);
     if (!p2pi_slope_samples_add(self->sampled, slope))
         return P2PI_STEP_NEEDS_PROBE;
     self->slope = p2pi_slope_samples_mean(&self->here);
@@ -471,16 +483,6 @@ is_contradicted(const p2pi_valley_search *self, double slope, double value)
 }
 
 /*
- * In floats, the noise grows as fast as a faint curvature raises the slope (seed 590609). The last stride therefore
- * discounts only the slope that comes from having left the floor, as the rest of the gradient shows (seed 652174).
- */
-static double
-last_margin(const p2pi_valley_search *self)
-{
-    return NOISE_MARGIN * self->noise + pow(p2pi_step_slope(self->space, self->change), 2) / self->stride;
-}
-
-/*
  * Returns true if f has fallen as the slope predicts, but not yet by enough to count. Nearly equal columns can put the
  * minimum thousands of spans away. Test: seed 621264.
  */
@@ -506,7 +508,10 @@ take_stride(p2pi_valley_search *self, double slope, double value)
 
     if (is_contradicted(self, slope, value) || !(has_slope || slope < -margin))
         return P2PI_STEP_IS_SHORT;
-    if (slope > (is_last && is_single(self) ? last_margin(self) : margin)) {
+    /* In floats, the margin grows as fast as a faint curvature raises the slope. Test: seed 590609. */
+    const double last_margin = NOISE_MARGIN * self->noise + slope_of_sides(self, self->stride);
+
+    if (slope > (is_last && is_single(self) ? last_margin : margin)) {
         const double curvature = (slope - self->reached_slope) / (self->stride - self->reached);
 
         self->finding.is_blurred = blur(self, curvature) > allowed_blur(self);
