@@ -108,8 +108,8 @@ SAMPLE += [583127, 590365, 591337]
 SAMPLE += [590063, 590609, 592051]
 # A minimum that floats blur, a kink on the way to the floor, and an offset that needs a longer displacement.
 SAMPLE += [597749, 633533, 632679, 634989]
-# These only resemble a blurred minimum: two level valleys, a fit with an offset, and a warm start.
-REQUIRED += [597046, 652174, 596113, 650189]
+# These only resemble a blurred minimum: three level valleys, a fit with an offset, and a warm start.
+REQUIRED += [597046, 652174, 741964, 596113, 650189]
 # The displacement saturates a loss.
 REQUIRED += [681253]
 # The minimum is thousands of spans away.
@@ -124,6 +124,8 @@ REQUIRED += [stochastic_games.FIRST_SEED + k for k in range(6)]
 REQUIRED += [596245, 596554, 596674, 597449, 597603, 622047]
 # Far along such a valley, the residual is small too early, and cancellation looks like single precision.
 SAMPLE += [622201, 622974, 631732]
+# These run out of rounds if the hand-over discards a distant solution, or if a cycle leaves none for the final test.
+REQUIRED += [740725, 740039]
 SAMPLE += REQUIRED
 # The name, the loss and its slope, as functions of the scores and the labels.
 LOSSES = [

@@ -501,15 +501,9 @@ p2pi_lbfgs_verdict_start_of_checks(const p2pi_lbfgs_verdict *self)
     const bool is_far = p->lacks_bound && self->model->head->size > DRIFT_MAX * p->largest_slope;
 
     if (p2pi_problem_is_built_in(self->problem)) {
-        /*
-         * So far out, any slope above the rounding errors may hide more of the way. 
-         * Test: seed 622201 of transformed_problems.py.
-         */
-        const bool is_floor =
-            self->model->head->slope <= FLOOR_ROUNDINGS * epsilon_of(self) * self->model->head->size;
-        const bool has_arrived = is_floor && objective_of(self) < p->usual_least;
+        const bool has_drifted = is_far && !(objective_of(self) < p->usual_least);
 
-        return p2p_view_of(is_far && !has_arrived ? self->model->start : self->model->b);
+        return p2p_view_of(has_drifted ? self->model->start : self->model->b);
     }
     if (may_be_ray || refutes_mu || p->has_missed_axis || p->is_lopsided)
         return p2p_view_of(self->model->start);

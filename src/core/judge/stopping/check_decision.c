@@ -19,6 +19,8 @@ static const double VECTORS_OF_CHECK = 1.5;
 enum { COLUMNS_PER_GRADIENT = 8 };
 /* An early check must save at least the elapsed hops divided by this. */
 enum { HURRY_DIVISOR = 8 };
+/* A cycle of more than LONG_CYCLE hops takes at most one of so many parts of the remaining rounds. */
+enum { LONG_CYCLE = 64, CYCLES_LEFT_MIN = 8 };
 
 /*
  * Returns the hops until the next check. The delay depends on the cost of a check, expressed in hops of the method:
@@ -148,6 +150,16 @@ p2pi_check_discard(const p2pi_judge *self, p2pi_judgement *j)
     discard(self, j);
 }
 
+/*
+ * A cycle leaves most of the remaining rounds to the next ones and to the final test, which can take hundreds.
+ * Test: seed 740039 of transformed_problems.py.
+ */
+static double
+longest_cycle(const p2pi_judge *self)
+{
+    return fmax(((double)self->values->rounds - self->facts.round) / CYCLES_LEFT_MIN, LONG_CYCLE);
+}
+
 /* ---- the result */
 
 void
@@ -235,6 +247,8 @@ p2pi_check_decide(p2pi_judge *self, const p2pi_assessment *a, p2pi_judgement *j)
     j->delay = self->meets_tolerance ? P2PI_IDLE_HOPS : self->kind->delay(self);
     if (p2pi_check_wants_curvature(self) && !is_met)
         j->delay = p2pi_check_delay_with_matrix(self, &a->estimate, j->delay);
+    if (!is_met && (self->flags & P2PI_CHECKS_CYCLES))
+        j->delay = fmin(j->delay, longest_cycle(self));
     /* Slow progress enables the restart cycles, and the next check must supply their preconditioner. */
     if (!is_met && p2pi_check_enable_cycles_if_slow(self, &a->found))
         j->delay = 0;
