@@ -1,6 +1,7 @@
 """Checks the arguments of the public functions against their annotations, so that an error names the argument."""
 
 import collections.abc as abc
+import functools
 import numbers
 import os
 import reprlib
@@ -74,6 +75,14 @@ def _form(hint: Any) -> tuple[Callable[[Any], bool], str]:
     return lambda value: isinstance(value, classes), words
 
 
+@functools.cache
+def _forms(function: Callable[..., Any]) -> dict[str, tuple[Callable[[Any], bool], str]]:
+    """Return the form of each argument. Equal hints can list their parts in another order, so they are no cache key."""
+    return {
+        name: _form(hint) for name, hint in function.__annotations__.items() if name not in ("return", "settings")
+    }
+
+
 def check_string(name: str, value: str) -> str:
     """Return the value, unless the library would see only its beginning."""
     if "\0" in value:
@@ -86,9 +95,8 @@ def check_arguments(function: Callable[..., Any], values: Mapping[str, Any], bes
 
     besides: arguments for which the function has a better message. Settings are left to the library.
     """
-    for name, hint in function.__annotations__.items():
-        if name in values and name not in (*besides, "settings"):
-            fits, words = _form(hint)
+    for name, (fits, words) in _forms(getattr(function, "__func__", function)).items():
+        if name in values and name not in besides:
             if not fits(values[name]):
                 raise WrongType(f"{name} is {reprlib.repr(values[name])}: expected {words}")
             if isinstance(values[name], str):
