@@ -4,6 +4,7 @@
  */
 #include "runner.h"
 
+#include "core/problem/bound.h"
 #include "tables/data/dataset.h"
 #include "tables/problems/built_in.h"
 
@@ -400,6 +401,76 @@ START_TEST(a_problem_has_a_link_exactly_if_it_takes_offsets)
 }
 END_TEST
 
+enum { TALL_ROWS = 600, WIDE = 45, WIDE_DIM = 3 * (WIDE + 1) }; /* enough entries for centres */
+
+/* Three classes. The last column is `spread` times a normal number, plus `mean`. */
+static p2p_data *
+tall_data(double spread, double mean)
+{
+    static double a[TALL_ROWS * WIDE], labels[TALL_ROWS];
+    p2p_random r = p2p_random_open(8, 0, 0, P2P_STREAM_DATA);
+    p2p_data *tall;
+
+    p2p_random_normal(&r, (size_t)TALL_ROWS * WIDE, a);
+    for (size_t j = 0; j < TALL_ROWS; j++) {
+        a[j * WIDE + WIDE - 1] = spread * a[j * WIDE + WIDE - 1] + mean;
+        labels[j] = (double)(j % 3);
+    }
+    ck_ok(p2p_data_from_dense(&tall, TALL_ROWS, WIDE, a, labels));
+    return tall;
+}
+
+static const struct {
+    double spread, mean, intercept;
+    bool has_shortcut;
+} softmax_cases[] = {
+    { 1, 0, 1, true },
+    { 0, 0, 1, true },    /* a column of zeros */
+    { 1, 2000, 1, true }, /* only the centred column is far from that of the intercept */
+    { 1, 0, -12, false }, /* the intercept of an improbable class has less curvature than the penalty */
+};
+
+START_TEST(the_shortcut_of_softmax_finds_the_mu_of_the_whole_hessian)
+{
+    p2p_data *tall = tall_data(softmax_cases[_i].spread, softmax_cases[_i].mean);
+    const double x[WIDE_DIM] = { 0.3, [WIDE_DIM - 1] = softmax_cases[_i].intercept };
+    const p2p_view at = { x, WIDE_DIM, P2P_F64 };
+    p2pi_evidence fast, slow;
+    p2p_problem *problem;
+    double radius, trace;
+
+    ck_ok(p2p_problem_new_builtin(&problem, "softmax:intercept=yes", tall, P2P_F64, 0, 1, SEED));
+    p2pi_problem_vt without = *problem->vt;
+
+    ck_assert((problem->vt->least_eigenvalue(problem, x, &radius, &trace) > 0) == softmax_cases[_i].has_shortcut);
+    ck_ok(p2pi_evidence_of(problem, at, at, at, &fast));
+    without.least_eigenvalue = NULL;
+    problem->vt = &without;
+    ck_ok(p2pi_evidence_of(problem, at, at, at, &slow));
+    ck_assert_double_gt(slow.convexity, 0);
+    ck_assert_double_eq_tol(fast.convexity / slow.convexity, 1, 1e-6);
+    ck_assert(fast.radius == slow.radius);
+    p2p_problem_destroy(&problem);
+    p2p_data_destroy(&tall);
+}
+END_TEST
+
+START_TEST(a_stored_hessian_gets_the_penalty_once)
+{
+    static double first[(WIDE + 1) * (WIDE + 1)], second[(WIDE + 1) * (WIDE + 1)];
+    p2p_data *tall = tall_data(1, 0);
+    p2p_problem *problem;
+    double x[WIDE + 1];
+
+    ck_ok(p2p_problem_new_builtin(&problem, "ridge:lambda=0.1,intercept=yes", tall, P2P_F64, 0, 1, SEED));
+    ck_ok(p2p_problem_hessian(problem, point(problem, 1, x), first));
+    ck_ok(p2p_problem_hessian(problem, point(problem, 2, x), second));
+    ck_assert_mem_eq(first, second, sizeof first);
+    p2p_problem_destroy(&problem);
+    p2p_data_destroy(&tall);
+}
+END_TEST
+
 Suite *
 models_suite(void)
 {
@@ -416,6 +487,9 @@ models_suite(void)
     tcase_add_loop_test(tc, hessian_hvp_and_gradient_agree, 0, SPECS);
     tcase_add_loop_test(tc, constants_bound_the_gradient, 0, SPECS);
     tcase_add_loop_test(tc, constants_of_samples_are_their_largest_curvatures, 0, 4);
+    tcase_add_loop_test(tc, the_shortcut_of_softmax_finds_the_mu_of_the_whole_hessian, 0,
+                        sizeof softmax_cases / sizeof *softmax_cases);
+    tcase_add_test(tc, a_stored_hessian_gets_the_penalty_once);
     tcase_add_test(tc, networks_take_sparse_rows);
     tcase_add_test(tc, a_nan_score_is_divergence);
     tcase_add_loop_test(tc, every_problem_is_listed, 0, count);
