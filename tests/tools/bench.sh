@@ -43,6 +43,10 @@ script() {
         prints "^2 of 2 solved" env P2POPT_LIBRARY=.libs/libp2popt.so PYTHONPATH="$SRCDIR/python:python" \
             "$PYTHON" -B "$bench/problems/public_vis.py" . josephy td-grid
         ;;
+    fit_speed)
+        prints "softmax.( . $number){5}" env P2POPT_LIBRARY=.libs/libp2popt.so PYTHONPATH="$SRCDIR/python:python" \
+            "$PYTHON" -B "$bench/kernels/fit_speed.py" "$P2POPT" 200x3
+        ;;
     predict_speed)
         prints "missing values . $number" env ROWS=500 P2POPT_LIBRARY=.libs/libp2popt.so PYTHONPATH="$SRCDIR/python:python" \
             "$PYTHON" "$bench/kernels/predict_speed.py"
@@ -67,7 +71,7 @@ script() {
 }
 
 parts=$(sed -n "s/^\(usual\|others\)='\(.*\)'\$/\2/p" "$bench/harness/run-bench.sh")
-scripts='battery footprint loop_gain nist plan-on-a-link predict_speed public_vis read_speed regressions sparse train-digits wan'
+scripts='battery fit_speed footprint loop_gain nist plan-on-a-link predict_speed public_vis read_speed regressions sparse train-digits wan'
 [ $# -gt 0 ] || set -- $parts $scripts
 for name; do
     case $name in
