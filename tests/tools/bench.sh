@@ -47,6 +47,7 @@ script() {
         prints "softmax.( . $number){5}" env P2POPT_LIBRARY=.libs/libp2popt.so PYTHONPATH="$SRCDIR/python:python" \
             "$PYTHON" -B "$bench/kernels/fit_speed.py" "$P2POPT" 200x3
         ;;
+    site_units) prints "partitions refused" "$PYTHON" -B "$bench/problems/site_units.py" "$P2POPT" 1 ;;
     predict_speed)
         prints "missing values . $number" env ROWS=500 P2POPT_LIBRARY=.libs/libp2popt.so PYTHONPATH="$SRCDIR/python:python" \
             "$PYTHON" "$bench/kernels/predict_speed.py"
@@ -71,7 +72,7 @@ script() {
 }
 
 parts=$(sed -n "s/^\(usual\|others\)='\(.*\)'\$/\2/p" "$bench/harness/run-bench.sh")
-scripts='battery fit_speed footprint loop_gain nist plan-on-a-link predict_speed public_vis read_speed regressions sparse train-digits wan'
+scripts='battery fit_speed footprint loop_gain nist plan-on-a-link predict_speed public_vis read_speed regressions site_units sparse train-digits wan'
 [ $# -gt 0 ] || set -- $parts $scripts
 for name; do
     case $name in
