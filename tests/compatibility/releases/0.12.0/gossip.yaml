@@ -11,11 +11,11 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "u9iL:[y:6NW8txsGW)Q:sjjeL*Jr1Cw]OT1e$g-K"
-    signing-key: "}r$5)Ldz?RVJ%owoOQsE@}sd@xMN+xA?:GY0m$-="
+    key: "1!Pry<M*$/l6.L+z<11.=Fcak]nV0RiZ!z/j5Co<"
+    signing-key: "4fN>^H]Wl)p+VUc:1lY&HzZQDCEXzW[iZP9/jZu6"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "h(-91%b0mdo/e?iz=$oN9{QnrdoA=QATK?=!&5)F"
-    signing-key: "fxC?}N%9j#kxfT&g9kvmZ1a*<s:dfmEB=/Y)jf@2"
+    key: "[l*ldnCLf)y!^)b}x]OLN?7bcQWg>KET$^T^J&lo"
+    signing-key: "HrST73?VW6eot@MYbeG8+sY}JoZ{ppsD&J+C7$:?"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "Bc}BNV.g[GCa976fjuTtbB)xjBBY}h}*4f8ao9iF"
-    signing-key: "1mVif9Gd!z)BXlA(g<Wv&ev%?EPfA9/8Q?G*e7la"
+    key: "61nW@r2dOQ<vXD&-$A[>7o9]VQn[33+CTIX+4Gry"
+    signing-key: "<SSnElpK4uX-3&?VhrLjH33SxKKs$>NpX:Uqs=kA"

@@ -13,8 +13,8 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "ne#2F}toLBK8.QR}*0oVcXwrVr3Fi+LY{!=]XgM4"
-    signing-key: "q166crkpxDqtGp>e$jjKJT.${(R/.h-km8WhR4QY"
+    key: "Wc-gCOB+b#Mwup8Hnwo..h6r:bGCoeJV4er[a@[2"
+    signing-key: "(Lfi@0kw4.@s[ado[e4wL)r)Iz!^z5cAZ2x0%^Yx"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "-*&iUC2rkSN!caFVR3E-!S-+!fmdwJDG+rK-LSKo"
-    signing-key: "6t/W7[dkRwRPm5F3wq>18nrH)+>WI9(CF(EuDW[@"
+    key: "x^HtW8[r99Dod}yXQ]pi?#Oj9DpXw*rys6@Cbtpn"
+    signing-key: "56Pg#D^!G//9V!C@}w@q}XVEoaC5WeNNK?)GZ{Yy"

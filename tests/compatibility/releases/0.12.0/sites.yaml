@@ -19,11 +19,11 @@ columns: |2
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "=GEg[xY24+GM]3f@S0K!8+<*xSF[imy^&:aE%Skh"
-    signing-key: "H^XHwsta!V=DG0hiEXZ-kL!wqQ:S4Q=.KZiv}O}q"
+    key: "9I6jgVRE*5ck?t*yqh+s0$f-%iHf5EkQbBV[jL}N"
+    signing-key: "uFopf=E:7*0%iepTs<W)BhJ*9tM%0s//0aAV]rWb"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "rnu:j4K!$Q1dOx%]hmQTSN}%Etyxg&P>&FyPkpY1"
-    signing-key: "y@DOv5RGEsRGn-l{5KMSjH}-3mP{y$6wDW0C&nLs"
+    key: "RXL.#GnfUVY&F[L!nOUOKAOqxF8wo0JB*adIx1k$"
+    signing-key: "6Fhmzfs]D=tNN:+n!p[SQx8RtVm{-^UqK&T.3>i8"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "I}X[QOKZonj.kd:%ha4SeffH-&o[&0nKFEV<Sw<J"
-    signing-key: "dIkTPM}MvOxuRbU)[-?nF%3O[%hEW?hl#VkfUT%v"
+    key: "EPge9Arr<#[<cYbCLJ#zpsrTg@2nxIqYt1Lv)[%b"
+    signing-key: "xLq8LW]1=7Y4!N]]Dj3T0)*(zv}hn>0bIzt{L.l7"

@@ -9,7 +9,7 @@ shard: "own"
 rounds: unlimited
 connect-timeout: 14 d
 max-nodes: 3
-admission-key: "0k-7SMxN5g{]3akD&!}pxA/!ZJ1Etu(#aY=B:FSm cdffe399b6753f6952cc2aba"
+admission-key: "NFuQo2%d.rge<@tHe4ku@cb!FzZ8waOQ+mf(GM60 ac8560f8f7af1d0d9b399ee3"
 
 # The columns that each site's data set must contain.
 columns: |2
@@ -23,9 +23,9 @@ columns: |2
 nodes:
   - name: "a"
     endpoint: "tcp://127.253.0.1:5600"
-    key: "k2uR^@.)>zlc#06YNr3d?</7lY$h(i)dLV^lqDuY"
-    signing-key: "0k-7SMxN5g{]3akD&!}pxA/!ZJ1Etu(#aY=B:FSm"
+    key: "aKanjkxcZ5u]S:Pe/a4?BYt{@+T)g].i>B?8@]Y:"
+    signing-key: "NFuQo2%d.rge<@tHe4ku@cb!FzZ8waOQ+mf(GM60"
   - name: "b"
     endpoint: "tcp://127.253.0.1:5601"
-    key: "c{6kB=unlZ97!kQ/AO4*+l{+uSnN8^C(gwK^jA4h"
-    signing-key: "ay^9y2YkeZ6I1KLb?<8EJN?.-ngQxtRVM?DM70uA"
+    key: "rhop3@Gja-/OBNWdwgHNTF:L%l%TSsKWds}nKF[9"
+    signing-key: "u&V%%5z9%%yz{CLX2d)+F))yQ@Xa6QRJ/j!q#yX@"

@@ -9,7 +9,7 @@ shard: "own"
 rounds: unlimited
 connect-timeout: 14 d
 max-nodes: 3
-admission-key: "0k-7SMxN5g{]3akD&!}pxA/!ZJ1Etu(#aY=B:FSm cdffe399b6753f6952cc2aba"
+admission-key: "NFuQo2%d.rge<@tHe4ku@cb!FzZ8waOQ+mf(GM60 ac8560f8f7af1d0d9b399ee3"
 
 # The columns that each site's data set must contain.
 columns: |2
@@ -23,13 +23,13 @@ columns: |2
 nodes:
   - name: "a"
     endpoint: "tcp://127.253.0.1:5600"
-    key: "k2uR^@.)>zlc#06YNr3d?</7lY$h(i)dLV^lqDuY"
-    signing-key: "0k-7SMxN5g{]3akD&!}pxA/!ZJ1Etu(#aY=B:FSm"
+    key: "aKanjkxcZ5u]S:Pe/a4?BYt{@+T)g].i>B?8@]Y:"
+    signing-key: "NFuQo2%d.rge<@tHe4ku@cb!FzZ8waOQ+mf(GM60"
   - name: "b"
     endpoint: "tcp://127.253.0.1:5601"
-    key: "c{6kB=unlZ97!kQ/AO4*+l{+uSnN8^C(gwK^jA4h"
-    signing-key: "ay^9y2YkeZ6I1KLb?<8EJN?.-ngQxtRVM?DM70uA"
+    key: "rhop3@Gja-/OBNWdwgHNTF:L%l%TSsKWds}nKF[9"
+    signing-key: "u&V%%5z9%%yz{CLX2d)+F))yQ@Xa6QRJ/j!q#yX@"
 
 # The signed peer records that filled or emptied seats. See p2popt-membership(7).
 cards: |
-  b88f79cb7766eae4117de7d1354d6c55c69bdd02f05ef71eed774de794ad9061b23b2fc24f6c3e5be63f0ac824e66c82806a3aaa88aad1b73750abeae9fdb509 2 1 t@:jU*aPv&Qa#gkl!6wkP}7rhGS^CQzE!5(SEw5% Qb^D-HT{nEaa:$w0&}rAgaR.=Y=b1>kbnb?w0/$E tcp://127.253.0.1:5602 c
+  aa3e04f2d00035e16fab262179c0e96e969c6314d1f0cbe63e53b45049917a0094cb1261ac66d3d9c5a05c9425db380d12e6fe36d1dcc7966b17924f6cacb40c 2 1 jBYwk@?IUII=vrYDN}rIZiY$Y?r>r9^>CX-)#A@s l=*+tkkCXvERrfQRnz(Kkh:afoCTiso!^mfoYXO0 tcp://127.253.0.1:5602 c
