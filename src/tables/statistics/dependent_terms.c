@@ -65,18 +65,23 @@ change_at(const checked_fit *fit, const double *y)
     return fabs(change) + rounding;
 }
 
-/* Returns the weighted variance of the scores, or their mean square if there is no intercept. */
+/*
+ * Returns a lower bound on the weighted variance of the scores, or on their mean square if there is no intercept. With
+ * offsets, the sum can be nothing but rounding errors. Test: seed 760122 of transformed_problems.py.
+ */
 static double
 explained_variance(const checked_fit *fit)
 {
     const size_t n = fit->problem->dim, weights = n - (fit->problem->layer_count > 1);
-    double squares = 0;
+    double squares = 0, size = 0;
 
-    for (size_t i = 0; i < weights; i++)
+    for (size_t i = 0; i < weights; i++) {
         squares += fit->x[i] * dot(weights, fit->hessian + i * n, fit->x);
+        size += fabs(fit->x[i]) * sqrt(fit->hessian[i * (n + 1)]);
+    }
     if (weights < n)
         squares -= pow(dot(weights, fit->hessian + weights * n, fit->x), 2) / fit->hessian[n * n - 1];
-    return squares;
+    return squares - P2PI_DEPENDENCE * size * size;
 }
 
 /* The objective of an exact fit is 0, so the variance of the scores provides a lower limit for the tolerance. */
