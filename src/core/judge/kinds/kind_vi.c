@@ -60,15 +60,20 @@ adjust_origin(p2pi_judge *self)
 /*
  * Snap entries that converge to 0 or to a bound, because their relative error would never become small. At a
  * degenerate solution, rounding errors can hold such an entry just beyond the usual distance for ever, so every other
- * check without progress snaps further. Test: seed 5000953 of tests/campaigns/transformed_problems.py.
+ * check without progress snaps further. If x is mostly an offset, that must leave the leading digits of the way from x_0.
+ * Tests: seeds 5000953 and 760931 of tests/campaigns/transformed_problems.py.
  */
 static p2p_status
 adjust_point_of_verdict(p2pi_judge *self)
 {
     const double share = pow(p2p_dtype_epsilon(self->point.type), WIDE_SNAP_DIGITS);
 
-    if (fmod(self->s->history.since, 2) == 1)
-        self->vi->move = fmax(self->vi->move, share * p2pi_vi_restarts_size(self->vi, p2p_view_of(self->point)));
+    if (fmod(self->s->history.since, 2) == 1) {
+        const double size = p2pi_vi_restarts_size(self->vi, p2p_view_of(self->point));
+        const double way = self->start.dim > 0 ? p2pi_vi_restarts_distance(self->vi, p2p_view_of(self->start)) : size;
+
+        self->vi->move = fmax(self->vi->move, fmin(share * size, sqrt(share) * way));
+    }
     return p2pi_set_is_preconditionable(self->problem)
                ? p2pi_vi_restarts_snap(self->vi, p2p_view_of(self->start), self->sum)
                : p2pi_check_try_zeros(self);
