@@ -126,6 +126,10 @@ REQUIRED += [596245, 596554, 596674, 597449, 597603, 622047]
 SAMPLE += [622201, 622974, 631732]
 # These run out of rounds if the hand-over discards a distant solution, or if a cycle leaves none for the final test.
 REQUIRED += [740725, 740039]
+# A rough floor overstates the curvature of a valley, and an offset widens a snap.
+SAMPLE += [761003, 760931]
+# Offsets make an independent column look collinear.
+REQUIRED += [760122]
 SAMPLE += REQUIRED
 # The name, the loss and its slope, as functions of the scores and the labels.
 LOSSES = [

@@ -24,6 +24,8 @@ static const double FLOOR_SHARE = 0.8;
 static const double PROBE_SHARE = 0.125;
 /* In floats, |H u|^2 must also fall to this share of the epsilon, or it would pass for the curvature of the valley. */
 static const double FLOOR_ERROR = 0.01;
+/* While |H u| is this many times too large, the way back survives so many measurements without progress. */
+enum { ROUGH_MARGIN = 8, SETBACKS_MAX = 2 };
 /* The run has come along the valley if its move has this share of the span in that direction. */
 static const double TRAVEL_SHARE = 0.25;
 /* The slope is averaged over points within this share of the span. */
@@ -44,11 +46,12 @@ struct p2pi_valley_search {
     p2pi_valley_demand demand;
     enum { DISPLACING, RETURNING, SAMPLING, STRIDING } stage;
     double epsilon, size, span;
-    double length;               /* of a measured displacement */
-    double kept;                 /* the share of the displacement that u had when it was last measured */
-    double least;                /* the curvature along `floor` */
-    double residual;             /* and |H floor| */
-    double lowest;               /* the least curvature of u since then */
+    double length;   /* of a measured displacement */
+    double kept;     /* the share of the displacement that u had when it was last measured */
+    double least;    /* the curvature along `floor` */
+    double residual; /* and |H floor| */
+    double lowest;   /* the least curvature of u since then */
+    unsigned setbacks;
     p2pi_slope_samples here;     /* at x */
     p2pi_slope_samples entrance; /* at the place on the floor that is nearest to x_0 */
     p2pi_slope_samples *sampled; /* one of the two */
@@ -246,6 +249,15 @@ is_descending(const p2pi_valley_search *self, double curvature, double residual)
            residual < FLOOR_SHARE * self->residual;
 }
 
+/* Returns true if neither noise nor its curvature explains the residual of a floor in floats. Test: seed 761003. */
+static bool
+is_rough(const p2pi_valley_search *self)
+{
+    const double explained = self->epsilon * self->size / self->length + fabs(self->least);
+
+    return is_single(self) && self->residual > ROUGH_MARGIN * explained;
+}
+
 /*
  * Returns false if u lies on the floor. That is the move as it was intended, because rounding an x with an offset adds
  * far more curvature than a valley has (seed 592051). Steps that have followed only noise leave the previous floor.
@@ -261,7 +273,7 @@ note_measurement(p2pi_valley_search *self, double curvature, double residual)
         self->residual = residual;
     }
     p2pi_step_descent(self->space, self->product, self->direction);
-    return descends;
+    return descends || (is_rough(self) && self->setbacks++ < SETBACKS_MAX);
 }
 
 /*
