@@ -24,6 +24,8 @@ static const double TANGENT_STEP = 0x1p-10;
 enum { STUCK_DIRECTION = 1 };
 /* A site ends a walk once the curvature has raised its own f by this share, so that it stays near x if it can. */
 static const double REACH_SHARE = 1e-2;
+/* An entry that a bound or a kink holds is less suspect by this factor. */
+enum { HELD_DISCOUNT = 4096 };
 /* Rounding errors of a rise, as a multiple of the machine epsilon. */
 enum { SLOPE_ROUNDINGS = 16 };
 
@@ -45,11 +47,16 @@ is_held(const p2pi_walk_ground *ground, size_t k)
            (x_k == 0 && ground->problem->user.prox != NULL);
 }
 
-/* An entry is the more suspect the flatter f is along it, and the smaller it has stayed. */
+/*
+ * An entry is the more suspect the flatter f is along it, and the smaller it has stayed. One that is held competes only
+ * with a huge scale, with which a random direction would leap over its minimum. Test: test_a_penalty_hides_no_wrong_entry.
+ */
 static double
 suspicion_of(const p2pi_walk_ground *ground, size_t k)
 {
-    return is_held(ground, k) ? 0 : scale_of(ground, k) / fabs(p2p_vec_get(ground->x, k));
+    const double size = fabs(p2p_vec_get(ground->x, k));
+
+    return scale_of(ground, k) / (is_held(ground, k) ? HELD_DISCOUNT * fmax(size, 1) : size);
 }
 
 /* Returns the entry of axis j: that entry, or in a large problem the most suspect of an equal share of them. */
