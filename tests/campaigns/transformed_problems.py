@@ -130,6 +130,8 @@ REQUIRED += [740725, 740039]
 SAMPLE += [761003, 760931]
 # Offsets make an independent column look collinear.
 REQUIRED += [760122]
+# The tail of a decaying solution must be snapped despite an offset.
+REQUIRED += [781469]
 SAMPLE += REQUIRED
 # The name, the loss and its slope, as functions of the scores and the labels.
 LOSSES = [

@@ -33,6 +33,8 @@ enum { CYCLE_DIVISOR = 12 };
 enum { SPAN_ROUNDINGS = 16 };
 /* A wide snap assumes that only this share of the digits of x has settled. */
 static const double WIDE_SNAP_DIGITS = 0.75;
+/* It spares half as many digits of the way from x_0, less this factor, which a decaying tail needs (seed 781469). */
+enum { WAY_MARGIN = 12 };
 
 static void
 note_round(p2pi_judge *self, const p2pi_round_outcome *round)
@@ -72,7 +74,7 @@ adjust_point_of_verdict(p2pi_judge *self)
         const double size = p2pi_vi_restarts_size(self->vi, p2p_view_of(self->point));
         const double way = self->start.dim > 0 ? p2pi_vi_restarts_distance(self->vi, p2p_view_of(self->start)) : size;
 
-        self->vi->move = fmax(self->vi->move, fmin(share * size, sqrt(share) * way));
+        self->vi->move = fmax(self->vi->move, fmin(share * size, WAY_MARGIN * sqrt(share) * way));
     }
     return p2pi_set_is_preconditionable(self->problem)
                ? p2pi_vi_restarts_snap(self->vi, p2p_view_of(self->start), self->sum)
