@@ -791,7 +791,8 @@ preconditioned_extent(p2pi_curvature_probes *self)
 static void
 begin_hessian(p2pi_curvature_probes *self)
 {
-    self->extent = preconditioned_extent(self);
+    /* Floats need the long probes where a loss saturates. Test: test_separable_data_end_promptly. */
+    self->extent = self->problem->type == P2P_F32 ? INFINITY : preconditioned_extent(self);
     p2p_vec_zero(vec(self->dim, self->work.change));
     for (size_t j = 0; j < self->dim; j++) {
         const double length = probe_length_along_column(self, j);
