@@ -271,10 +271,9 @@ includes_offset(const p2pi_judge *self)
 p2pi_verdict_wait
 p2pi_attempt_schedule_verdict(p2pi_judge *self, const p2pi_assessment *a)
 {
-    const bool was_accepted = (self->facts.repeats && self->facts.had_converged) || self->meets_tolerance;
-
     self->newton->is_demanded = false;
-    if (!p2pi_meets_goal(a) || !p2pi_terms_allow_jacobian(self) || self->newton->allows_verdict || was_accepted)
+    if (!p2pi_meets_goal(a) || !p2pi_terms_allow_jacobian(self) || self->newton->allows_verdict ||
+        p2pi_check_was_accepted(self))
         return P2PI_NO_WAIT;
     const bool needs_all_digits = includes_offset(self) && self->dim <= ALWAYS_TESTED_DIM_MAX;
     const double usual = needs_all_digits ? FLT_EPSILON : trusted_error(self->problem, a->goal);

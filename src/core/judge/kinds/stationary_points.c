@@ -189,9 +189,8 @@ withhold_success(p2pi_assessment *a)
 static bool
 needs_field(const p2pi_judge *self, const p2pi_assessment *a)
 {
-    const bool was_accepted = (self->facts.repeats && self->facts.had_converged) || self->meets_tolerance;
-
-    if (p2pi_set_is_preconditionable(self->problem) || !p2pi_check_allows_walks(self) || was_accepted)
+    if (p2pi_set_is_preconditionable(self->problem) || !p2pi_check_allows_walks(self) ||
+        p2pi_check_was_accepted(self))
         return false;
     return a->found.measure == P2P_MEASURE_RESIDUAL && (p2pi_meets_goal(a) || self->stationarity.has_failed) &&
            self->facts.contributors == self->facts.tree_size;

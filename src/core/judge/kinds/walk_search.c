@@ -515,9 +515,7 @@ may_follow_ray(const p2pi_judge *self)
 static p2pi_walk_stage
 stage_of(const p2pi_judge *self, const p2pi_assessment *a)
 {
-    const bool was_accepted = (self->facts.repeats && self->facts.had_converged) || self->meets_tolerance;
-
-    if (!self->facts.includes_enough || was_accepted || !p2pi_check_allows_walks(self))
+    if (!self->facts.includes_enough || p2pi_check_was_accepted(self) || !p2pi_check_allows_walks(self))
         return P2PI_NO_WALK;
     if (!p2pi_meets_goal(a))
         return may_follow_ray(self) ? P2PI_WALK_SCREEN : P2PI_NO_WALK;

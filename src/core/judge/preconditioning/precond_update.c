@@ -569,7 +569,6 @@ prepare_test(p2pi_judge *self, const p2pi_measurement *m, const p2pi_precond *ne
     const p2pi_descent_ray *ray = &self->s->descent;
     const bool is_on_ray = ray->evidence == P2PI_RAY_IS_POSSIBLE || ray->evidence == P2PI_RAY_IS_LIKELY;
     const bool creeps = is_on_ray && !e->is_at_radius && !next->head->has_matrix && !self->s->request.is_trial;
-    const bool was_accepted = (self->facts.repeats && self->facts.had_converged) || self->meets_tolerance;
     const p2pi_stationarity_demand demand = {
         .start = p2p_view_of(self->start),
         .allowed = allowed_error(self),
@@ -582,7 +581,7 @@ prepare_test(p2pi_judge *self, const p2pi_measurement *m, const p2pi_precond *ne
         .residual_max = ray->probed_slope > 0 ? RAY_SHARE * ray->probed_slope : INFINITY,
     };
 
-    if ((e->kind != P2PI_IS_STATIONARY && !creeps) || was_accepted)
+    if ((e->kind != P2PI_IS_STATIONARY && !creeps) || p2pi_check_was_accepted(self))
         return P2P_OK;
     if (!self->stationarity.has_failed)
         P2P_TRY(p2pi_stationarity_test_new(m, &self->precond, next, demand, &self->stationarity.test));

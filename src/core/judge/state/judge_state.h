@@ -281,4 +281,11 @@ bool p2pi_check_limits_excess(const p2pi_judge *self);
 /** Returns the fraction of the point's size that is not an offset (core/problem/spans.h). Overwrites self->work. */
 double p2pi_check_span_share(p2pi_judge *self, double goal);
 
+/** Returns true if the run has already accepted its point, before it resumed or in continuous mode. */
+static inline bool
+p2pi_check_was_accepted(const p2pi_judge *self)
+{
+    return (self->facts.repeats && self->facts.had_converged) || self->meets_tolerance;
+}
+
 #endif
