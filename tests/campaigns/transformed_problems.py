@@ -131,7 +131,9 @@ SAMPLE += [761003, 760931]
 # Offsets make an independent column look collinear.
 REQUIRED += [760122]
 # The tail of a decaying solution must be snapped despite an offset.
-REQUIRED += [781469]
+REQUIRED += [781469, 780741]
+# A search for a valley follows the rounding errors of a warm start, or circles on a saturated loss.
+REQUIRED += [781893, 781479]
 SAMPLE += REQUIRED
 # The name, the loss and its slope, as functions of the scores and the labels.
 LOSSES = [

@@ -33,8 +33,8 @@ enum { CYCLE_DIVISOR = 12 };
 enum { SPAN_ROUNDINGS = 16 };
 /* A wide snap assumes that only this share of the digits of x has settled. */
 static const double WIDE_SNAP_DIGITS = 0.75;
-/* It spares half as many digits of the way from x_0, less this factor, which a decaying tail needs (seed 781469). */
-enum { WAY_MARGIN = 12 };
+/* It spares half as many digits of the way from x_0, less this factor, which a decaying tail needs (seed 780741). */
+enum { WAY_MARGIN = 40 };
 
 static void
 note_round(p2pi_judge *self, const p2pi_round_outcome *round)

@@ -316,7 +316,8 @@ take_probe(p2pi_valley_search *self, bool hurries)
     if (is_measured && !hurries && try_shorten(self, curvature))
         return P2PI_STEP_NEEDS_PROBE;
     const bool is_floor = is_measured && !note_measurement(self, curvature, residual);
-    const bool is_over = is_floor || hurries || !(kept > p2pi_least_component(dim));
+    /* Only a changing Hessian lets u grow again and again. Test: seed 781479. */
+    const bool is_over = is_floor || hurries || !(fmin(kept, 1 / kept) > p2pi_least_component(dim));
 
     self->stage = RETURNING;
     self->lowest = is_measured ? self->least : fmin(self->lowest, curvature);
@@ -353,10 +354,13 @@ noise_of(const p2pi_valley_search *self, const p2pi_slope_samples *samples)
     return fmax(p2pi_slope_samples_scatter(samples), least_noise(self, self->span));
 }
 
+/* Rounding also holds x off an imperfect floor, which adds the same slope to all samples. Test: seed 781893. */
 static double
 error_of(const p2pi_valley_search *self, const p2pi_slope_samples *samples)
 {
-    return noise_of(self, samples) / (is_single(self) ? sqrt(samples->count) : 2);
+    const double bias = self->residual * least_noise(self, self->size);
+
+    return fmax(noise_of(self, samples) / (is_single(self) ? sqrt(samples->count) : 2), bias);
 }
 
 /* Returns the mean curvature between the entrance and x. */
