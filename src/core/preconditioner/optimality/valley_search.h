@@ -2,8 +2,7 @@
  * Looks for an error along a direction that is too flat to show in the gradient. Its slope can be smaller than the
  * rest of the residual or than the noise of all entries together, so that no step from the gradient finds it.
  *
- * 1. The point x is displaced at random, and conjugate gradients bring it back. Without a flat direction, it returns.
- *    Otherwise the remaining displacement u lies along the floor of a valley.
+ * 1. valley_floor.h finds a direction u along the floor of a valley, if there is one.
  * 2. The slope along u is averaged over several points near x. It has only the noise of that one direction.
  * 3. Growing strides follow the slope until its sign changes. If that is far from x, the point has failed.
  *    Floats can hide the slope. If the run has come along the valley, the slope at its *entrance*, beside the initial
@@ -15,18 +14,9 @@
 #ifndef P2PI_VALLEY_SEARCH_H
 #define P2PI_VALLEY_SEARCH_H
 
-#include "core/preconditioner/optimality/stationarity_test.h"
+#include "core/preconditioner/optimality/valley_floor.h"
 
 typedef struct p2pi_valley_search p2pi_valley_search;
-
-typedef struct {
-    p2p_view start;     /* x_0; empty: 0 */
-    const double *flat; /* a direction that is known to be flat, or NULL */
-    size_t number;      /* selects the random displacement */
-    double allowed;     /* the largest relative error of x that passes */
-    double value;       /* the mean f at x, or NaN */
-    double gain_min;    /* a smaller fall of it does not count */
-} p2pi_valley_demand;
 
 /** Borrows the space. Sets *out to NULL if nothing can move, and otherwise the caller frees it. P2P_ENOMEM. */
 p2p_status p2pi_valley_search_new(const p2pi_step_space *space, p2pi_valley_demand demand, p2pi_valley_search **out);

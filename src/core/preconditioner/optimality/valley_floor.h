@@ -1,0 +1,58 @@
+/*
+ * Finds the flattest direction at a point x. It is displaced at random, and conjugate gradients bring it back. Without
+ * a flat direction, it returns. Otherwise the remaining displacement u lies along the floor of a valley.
+ *
+ * All lengths are |. / t|, so that the usual curvature is about 1. The *span* is the size of x without an offset.
+ */
+#ifndef P2PI_VALLEY_FLOOR_H
+#define P2PI_VALLEY_FLOOR_H
+
+#include "core/preconditioner/optimality/stationarity_test.h"
+
+enum { P2PI_FLOOR_VECTORS = 9 };
+
+typedef struct {
+    p2p_view start;     /* x_0; empty: 0 */
+    const double *flat; /* a direction that is known to be flat, or NULL */
+    size_t number;      /* selects the random displacement */
+    double allowed;     /* the largest relative error of x that passes */
+    double value;       /* the mean f at x, or NaN */
+    double gain_min;    /* a smaller fall of it does not count */
+} p2pi_valley_demand;
+
+typedef struct {
+    const p2pi_step_space *space;
+    p2pi_valley_demand demand;
+    double epsilon, size, span, allowed_step;
+
+    /* The result. */
+    double *along;   /* the flattest u so far, of length 1 */
+    double least;    /* the curvature along it */
+    double residual; /* and |H along| */
+    double lowest;   /* the least curvature of u since then */
+
+    /* The way back. Once it has ended, the vectors are free for the caller. */
+    bool is_returning; /* otherwise the next probe measures H u */
+    double length;     /* of a measured displacement */
+    double kept;       /* the share of the displacement that u had when it was last measured */
+    unsigned setbacks;
+    double *g;              /* at x */
+    double *u, *product;    /* the displacement, and H u */
+    double *base, *at_base; /* x + u when it was last measured, and the gradient there */
+    double *direction;      /* of the next probe */
+    double *move, *change;  /* from x or the base to the probe, and of the gradient */
+} p2pi_valley_floor;
+
+/** Borrows the space, and zeroed memory for P2PI_FLOOR_VECTORS vectors. Returns false if nothing can move. */
+bool p2pi_valley_floor_begin(p2pi_valley_floor *self, const p2pi_step_space *space, p2pi_valley_demand demand,
+                             double *memory);
+/** Get the point at which the next gradient is needed. */
+void p2pi_valley_floor_probe(p2pi_valley_floor *self, p2p_vec out);
+/** Take that gradient from `change`. Returns true if the way back has ended. `hurries`: use the best u so far. */
+bool p2pi_valley_floor_take(p2pi_valley_floor *self, bool hurries);
+/** Returns true if a direction with this curvature can hide more than the allowed error. */
+bool p2pi_valley_floor_is_flat(const p2pi_valley_floor *self, double curvature);
+/** Returns the place on the floor that is nearest to x_0. Overwrites u. */
+double p2pi_valley_floor_place_of_start(p2pi_valley_floor *self);
+
+#endif
