@@ -75,6 +75,14 @@ def test_a_line_is_fitted_to_unix_milliseconds():
     assert result.success and result.fun < 1.0001 * np.mean((np.polyval(np.polyfit(TIMES, y, 1), TIMES) - y) ** 2)
 
 
+@pytest.mark.parametrize("seed", [11, 17])
+def test_finite_differences_reach_the_end_of_a_valley(seed):
+    """Near the minimum, the slope along the floor is smaller than the error of the differences."""
+    y = 20 + 5 * TIMES + 0.1 * np.random.default_rng(seed).normal(size=len(TIMES))
+    result = p2popt.minimize(squares(lambda t, a, b: a + b * t, 1.8e12 + 6e4 * TIMES, y), [0, 0], rounds=2000)
+    assert result.success and result.fun < 1.0001 * np.mean((np.polyval(np.polyfit(TIMES, y, 1), TIMES) - y) ** 2)
+
+
 @pytest.mark.parametrize("seed", [0, 14])
 def test_a_ray_that_leads_uphill_is_not_unbounded(seed):
     y = 20 + 5 * TIMES + 0.1 * np.random.default_rng(seed).normal(size=len(TIMES))

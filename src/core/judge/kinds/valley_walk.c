@@ -9,9 +9,7 @@
 /* Each stride is this many times as long as the previous one. */
 enum { GROWTH = 16, STRIDES_MAX = 12 };
 /* Newton steps towards the floor after each stride. */
-enum { CORRECTIONS_MAX = 4 };
-/* A Newton step may gain this multiple of what an inaccurate matrix predicts. */
-enum { DECREMENT_MARGIN = 10 };
+enum { CORRECTIONS_MAX = 8 };
 /* If the fall is this multiple of the noise, a further stride along a ray would still have shown more. */
 enum { CLEAR_FALL = 1000 };
 
@@ -25,6 +23,27 @@ adapt_length(p2pi_valley_walk *self, double value)
         self->length *= fall / bend;
 }
 
+/*
+ * A step along the floor would falsify the place of the mark, and follow a slope that finite differences cannot resolve.
+ * Test: test_finite_differences_reach_the_end_of_a_valley.
+ */
+static void
+remove_slide(const p2pi_valley_walk *self, const p2pi_judge *judge, double *step)
+{
+    const p2p_view y = p2p_view_of(judge->point);
+    double along = 0, square = 0;
+
+    for (size_t k = 0; k < y.dim; k++) {
+        const double t_k = p2pi_scale_value(judge->precond.scales[k]);
+        const double d_k = (p2p_vec_get(y, k) - p2p_vec_get(self->x, k)) / t_k;
+
+        along += d_k * step[k] / t_k;
+        square += d_k * d_k;
+    }
+    for (size_t k = 0; k < y.dim && square > 0; k++)
+        step[k] -= along / square * (p2p_vec_get(y, k) - p2p_vec_get(self->x, k));
+}
+
 /* Set `step` to the suggested Newton step at the evaluation point. */
 static void
 find_step(p2pi_valley_walk *self, const p2pi_judge *judge, double *step)
@@ -34,6 +53,8 @@ find_step(p2pi_valley_walk *self, const p2pi_judge *judge, double *step)
     adapt_length(self, judge->s->evidence.value);
     p2p_vec_convert((p2p_vec){ step, y.dim, P2P_F64 }, g);
     p2pi_check_apply_inverse_matrix(judge, step);
+    if (self->strides > 0 || self->corrections > 0) /* the first step is free to choose the valley */
+        remove_slide(self, judge, step);
     self->last_value = judge->s->evidence.value;
     self->last_slope = 0;
     for (size_t k = 0; k < y.dim; k++) {
@@ -47,10 +68,10 @@ void
 p2pi_valley_walk_begin(p2pi_valley_walk *self, const p2pi_judge *judge, p2p_view x, double margin)
 {
     *self = (p2pi_valley_walk){
-        .x = x, .point = self->point, .value = judge->s->evidence.value, .place = 1, .length = 1
+        .x = x, .point = self->point, .value = judge->s->evidence.value, .margin = margin, .place = 1, .length = 1
     };
     find_step(self, judge, judge->walker->direction);
-    self->margin = margin + DECREMENT_MARGIN * fabs(self->last_slope);
+    self->height = fabs(self->last_slope) / 2;
 }
 
 /* Returns the vertex of the parabola through three marks, of which b is the lowest and lies between the others. */
@@ -84,7 +105,7 @@ next_place(p2pi_valley_walk *self, p2pi_valley_mark mark, bool falls)
     const p2pi_valley_mark vertex = vertex_of(self->behind, self->best, mark);
 
     self->is_last = true;
-    return vertex.gain > self->best.gain + self->margin ? vertex.place : 0;
+    return vertex.gain + self->height > self->best.gain + self->margin ? vertex.place : 0;
 }
 
 bool
@@ -103,7 +124,10 @@ p2pi_valley_walk_take(p2pi_valley_walk *self, p2pi_judge *judge)
         p2p_vec_copy(self->point, y);
     if (falls || self->strides == 0)
         self->noise = noise;
-    if (falls || !(self->length * self->last_slope > noise) || self->corrections++ == CORRECTIONS_MAX) {
+    if (falls && self->is_last) /* this point may become the result, so it must reach the floor */
+        self->best = mark;
+    if ((falls && !self->is_last) || !(self->length * self->last_slope > noise) ||
+        self->corrections++ == CORRECTIONS_MAX) {
         self->corrections = 0;
         self->place = next_place(self, mark, falls);
     }

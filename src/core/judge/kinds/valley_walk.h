@@ -19,6 +19,7 @@ typedef struct {
     p2p_view x;           /* the tested point */
     p2p_vec point;        /* the lowest one so far, once best.gain is positive */
     double value, margin; /* the sum of f at x, and the least change that matters */
+    double height;        /* of x above the floor, as a Newton step predicts it */
     double place;         /* of the evaluation point */
     p2pi_valley_mark best, behind;
     unsigned strides, corrections;
@@ -28,10 +29,7 @@ typedef struct {
     double last_value, last_slope; /* the sum of f before the latest one, and its slope along the suggested step */
 } p2pi_valley_walk;
 
-/**
- * Begin at the evaluation point x, with its sums as below. The first stride ends at self->point. The margin grows by
- * what a Newton step would gain at x, because that is no property of the valley.
- */
+/** Begin at the evaluation point x, with its sums as below. The first stride ends at self->point. */
 void p2pi_valley_walk_begin(p2pi_valley_walk *self, const p2pi_judge *judge, p2p_view x, double margin);
 /**
  * Take the sums at the evaluation point, with the mean gradient in judge->sum. Returns true if that has become the next
