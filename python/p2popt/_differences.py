@@ -55,6 +55,8 @@ class Line:
         slope: the derivative at x.
         noise: the measured error of a value, or 0 if the differences gave no reason to measure it.
         radius: a distance over which the slope is nearly linear and, if possible, changes by far more than its error.
+        error: the effect of that noise on the slope.
+        is_straight: no step was found at which the curvature stands out from the noise, or the slope dwarfs it.
         is_hidden: no step was found at which the slope or the curvature stands out from the noise.
     """
 
@@ -66,6 +68,7 @@ class Line:
         self._inward = 1 if self._above >= self._below else -1
         self._longest = min(_LONGEST_STEP * max(abs(x), 1), max(self._above, self._below) / 2)
         self.slope, self.noise, self.radius, self.is_hidden = 0.0, 0.0, 0.0, False
+        self.error, self.is_straight = 0.0, False
         if not math.isfinite(f_x):
             self.slope = math.nan
         elif max(self._above, self._below) > 4 * _DOUBLE * abs(x):
@@ -208,6 +211,8 @@ class Line:
                     best = best._replace(slope=best.slope - gap / (_NOISY_GROWTH**2 - 1))
                 break
             best = longer
+        self.error = self.noise / best.step
+        self.is_straight = abs(best.bend) < _VISIBLE * self.noise and best.change < _AMPLE * self.noise
         self.is_hidden = best.change < _VISIBLE * self.noise
         return best
 

@@ -39,10 +39,13 @@ class Observer:
 def run_member(swarm: Swarm, objective: Objective, observer: Observer, x0: np.ndarray, **problem: Any) -> Ending:
     """Run one node. It needs a tolerance, because a Node with only `rounds` would skip the convergence checks."""
     x, g = x0.copy(), np.zeros_like(x0)
-    problem["kind"] = "variational inequality" if problem.pop("game") else "minimisation"
+    errors, radii = np.zeros((2, x.size))
+    is_game = problem.pop("game")
+    problem["kind"] = "variational inequality" if is_game else "minimisation"
     problem["strong_convexity"] = problem.pop("convexity", 0)
     with Node(swarm.with_defaults(tolerance="auto"), x, g, **problem) as node:
         node._offer_losses()
+        node._watch_slope_errors(errors, radii)
         while node._advance():
             if observer.is_active and node._read(iterate := np.empty_like(x)):
                 observer.show(node.round, iterate)
@@ -50,6 +53,7 @@ def run_member(swarm: Swarm, objective: Objective, observer: Observer, x0: np.nd
                     node.stop()
             call = probed if node.is_probe else lambda function, y: function(y)
             g[:] = call(objective.gradient, x)
+            objective.write_slope_errors(errors, radii, needs_curvature=not is_game)
             if objective.has_value and node._wants_loss:
                 node._give_loss(call(objective.value_for_check, x))
     observer.show(node.round, x.copy())

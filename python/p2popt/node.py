@@ -496,6 +496,11 @@ class Node:
         """Give the loss of this site at x."""
         lib.p2p_node_give_value(self._node, loss)
 
+    def _watch_slope_errors(self, errors: np.ndarray, radii: np.ndarray) -> None:
+        """Lend these float64 arrays to the convergence checks. Call this before the first `next`."""
+        self._slope_errors = ffi.from_buffer("double[]", errors), ffi.from_buffer("double[]", radii)
+        lib.p2p_node_watch_slope_errors(self._node, *self._slope_errors)
+
     def invite(
         self,
         *,

@@ -2,6 +2,7 @@
 
 import functools
 import math
+import types
 
 import numpy as np
 import pytest
@@ -71,6 +72,54 @@ def test_a_hidden_slope_is_not_a_success(fun, has_swarm):
     with pytest.warns(p2popt.ToleranceWarning):
         result = p2popt.simulate(1).run(lambda swarm, _: solve(fun, swarm=swarm))[0] if has_swarm else solve([fun])
     assert not result.success and result.verdict.outcome == "not converged" and "jac" in result.message
+
+
+def run_swarm(functions, x0=(0.4,), jacs=(None, None), **settings):
+    """Return the results of all nodes of a swarm, which cannot call each other's functions."""
+
+    def node(swarm, rank):
+        return p2popt.minimize(functions[rank], x0, jac=jacs[rank], swarm=swarm, bounds=[(0, 4)], **settings)
+
+    return p2popt.simulate(len(functions), rounds=200).run(node)
+
+
+@pytest.mark.filterwarnings("ignore::p2popt.ToleranceWarning")
+@pytest.mark.parametrize(
+    "other, settings",
+    [
+        (lambda x: 1e-9 * bowl(x, 3), {}),
+        (lambda x: 1e-9 * bowl(x, 3), {"method": "acold"}),
+        (None, {"jacs": [lambda x: 2e-9 * (x - 3), None]}),
+        (lambda x: (x[1] - 3) ** 2, {"x0": [0.4, 0.4]}),
+        (lambda x: (x[0] + x[1] - 3) ** 2, {"x0": [0.4, 0.4]}),
+        (lambda x: 0.0, {"constraints": types.SimpleNamespace(A=[[1.0]], lb=[-np.inf], ub=[3.5])}),
+    ],
+)
+def test_all_nodes_of_a_swarm_fail_if_one_has_a_hidden_slope(other, settings):
+    results = run_swarm([other, ripple], **settings)
+    assert [result.success for result in results] == [False, False]
+    assert results[0].verdict.reason == results[1].verdict.reason and "jac" in results[1].message
+
+
+@pytest.mark.filterwarnings("ignore::p2popt.ToleranceWarning")
+def test_clear_slopes_that_cancel_in_a_swarm_are_hidden():
+    assert not any(
+        result.success for result in run_swarm([lambda x: -1e-3 * x[0], lambda x: 1e-3 * x[0] + ripple(x)])
+    )
+
+
+@pytest.mark.parametrize(
+    "other, settings, best",
+    [
+        (lambda x: bowl(x, 3), {}, 3),
+        (lambda x: bowl(x, 3), {"method": "acold"}, 3),
+        (None, {"jacs": [lambda x: 2 * (x - 3), None]}, 3),
+        (lambda x: -x[0], {}, 4),
+    ],
+)
+def test_other_nodes_make_a_hidden_slope_harmless(other, settings, best):
+    for result in run_swarm([other, ripple], **settings):
+        assert result.success and result.x[0] == pytest.approx(best, abs=1e-4)
 
 
 @pytest.mark.parametrize("fun", [bowl, lambda x: 1 + (x[0] - 1) ** 4, lambda x: max(1 - x[0], 0) ** 2])

@@ -342,6 +342,16 @@ P2P_API p2p_status p2p_node_serve(p2p_node *self);
 /** Return 1 if the method uses the application's optimiser (p2popt/loop.h), otherwise 0. */
 P2P_API int p2p_node_uses_optimiser(const p2p_node *self);
 
+/**
+ * Let the convergence checks know which slopes the finite differences of an application-driven loop cannot resolve.
+ * Call this before the first p2p_node_next. The node borrows both arrays, which have the length of x, and which the
+ * application updates with each gradient.
+ *
+ * errors[k] is 0 if entry k of that gradient can be trusted, and otherwise exceeds its error. No node then succeeds,
+ * unless the whole objective is so curved or so steep that such an error moves the minimum by at most radii[k].
+ */
+P2P_API void p2p_node_watch_slope_errors(p2p_node *self, const double *errors, const double *radii);
+
 /** Return 1 if node `rank` contributed to the latest result of p2p_node_mean or p2p_node_wait_mean, otherwise 0. */
 P2P_API int p2p_node_mean_has(p2p_node *self, size_t rank);
 

@@ -49,6 +49,7 @@ libinternal_la_SOURCES += \
 	%D%/stopping/criterion_residual.c \
 	%D%/terms/check_rounding.c \
 	%D%/terms/evaluation_point.c %D%/terms/evaluation_point.h \
+	%D%/terms/hidden_slopes.c \
 	%D%/terms/local_gradients.c \
 	%D%/terms/merged_sums.c \
 	%D%/terms/walk_terms.c

@@ -295,11 +295,25 @@ reject_step(p2pi_local_terms *self)
     self->need = P2PI_NEEDS_NOTHING;
 }
 
+static bool
+has_slope_errors(const p2p_problem *problem)
+{
+    for (size_t k = 0; problem->slope_errors != NULL && k < problem->dim; k++)
+        if (problem->slope_errors[k] != 0)
+            return true;
+    return false;
+}
+
+/* Only the checks can tell whether a hidden slope matters, and a final test that lacks terms hands over to them. */
 static void
 add_terms(p2pi_local_terms *self)
 {
     p2pi_trip_numbers *n = self->sums->numbers;
 
+    if (self->plan.is_test && has_slope_errors(self->problem)) {
+        reject_step(self);
+        return;
+    }
     n->status |= P2PI_HAS_TERMS;
     n->rise += self->rise;
     n->value += self->values->at_x;

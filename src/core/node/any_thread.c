@@ -295,6 +295,15 @@ p2p_node_give_value(p2p_node *self, double value)
         *wanted = isfinite(value) ? value : INFINITY; /* NaN is reserved for "no value given" */
 }
 
+void
+p2p_node_watch_slope_errors(p2p_node *self, const double *errors, const double *radii)
+{
+    if (self == NULL || self->own.problem == NULL)
+        return;
+    P2PI_HOLD_NODE_LOCK(self->node_lock);
+    p2pi_machine_watch_slope_errors(self->driver.machine, errors, radii);
+}
+
 p2p_status
 p2p_node_set_app_state(p2p_node *self, const void *bytes, size_t length)
 {

@@ -159,7 +159,8 @@ struct p2pi_judge {
     double history_start; /* hop from which `history` counts; moves when the members or the data change */
     double noise;         /* of the mean gradient, as the latest ordinary point has measured it */
     double range;         /* of f, as in p2pi_descends */
-    bool meets_tolerance; /* in continuous mode: the latest check met the tolerance */
+    bool had_hidden_slope; /* at the latest point that met its goal */
+    bool meets_tolerance;  /* in continuous mode: the latest check met the tolerance */
 };
 
 static inline bool

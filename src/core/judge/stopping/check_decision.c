@@ -222,6 +222,31 @@ report_ray(const p2pi_judge *self, const p2pi_assessment *a, p2pi_check_result *
 }
 
 /*
+ * A point is no solution if noise hides a slope that matters at some site (terms/hidden_slopes.c). That site may have
+ * lacked the curvature which this check has measured, so only a second such point ends the run.
+ * Test: test_all_nodes_of_a_swarm_fail_if_one_has_a_hidden_slope.
+ */
+static p2pi_assessment
+doubt_hidden_slope(p2pi_judge *self, const p2pi_assessment *a)
+{
+    const bool is_repeated = self->had_hidden_slope;
+    p2pi_assessment doubted = *a;
+
+    if (!p2pi_meets_goal(a) || p2pi_problem_is_built_in(self->problem))
+        return doubted;
+    self->had_hidden_slope = isinf(self->s->evidence.hidden_slope);
+    if (!self->had_hidden_slope)
+        return doubted;
+    doubted.measure_value = doubted.goal = NAN;
+    doubted.found = (p2pi_findings){ .measure_value = INFINITY,
+                                     .goal = a->found.goal,
+                                     .duality_gap = NAN,
+                                     .measure = P2P_MEASURE_ERROR_IN_X,
+                                     .stall = is_repeated ? P2P_STALLED_BY_ROUNDING : P2P_NOT_STALLED };
+    return doubted;
+}
+
+/*
  * Root only. Write the check's result and the delay before the next check to `j`. No result is written if too few
  * nodes contributed, if a trial point failed, or if the error estimate is still pending.
  *
@@ -230,8 +255,9 @@ report_ray(const p2pi_judge *self, const p2pi_assessment *a, p2pi_check_result *
  * Test: a_service_that_follows_a_change_has_not_stalled.
  */
 void
-p2pi_check_decide(p2pi_judge *self, const p2pi_assessment *a, p2pi_judgement *j)
+p2pi_check_decide(p2pi_judge *self, const p2pi_assessment *assessed, p2pi_judgement *j)
 {
+    const p2pi_assessment doubted = doubt_hidden_slope(self, assessed), *a = &doubted;
     const bool is_met = p2pi_meets_goal(a);
     const bool is_complete = self->facts.includes_enough;
     const bool awaits_estimate = p2pi_check_wants_curvature(self) && a->found.measure == P2P_MEASURE_NONE;

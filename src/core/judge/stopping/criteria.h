@@ -70,7 +70,7 @@ bool p2pi_check_may_give_up(const p2pi_judge *self);
 /** Root only. Schedule the next check after one whose sums are unusable. */
 void p2pi_check_discard(const p2pi_judge *self, p2pi_judgement *j);
 /** Root only. Write the check's result and the delay before the next check to `j`. */
-void p2pi_check_decide(p2pi_judge *self, const p2pi_assessment *a, p2pi_judgement *j);
+void p2pi_check_decide(p2pi_judge *self, const p2pi_assessment *assessed, p2pi_judgement *j);
 
 /** Returns true if the run has stalled at a residual that this much noise, in the same units, explains. */
 static inline bool

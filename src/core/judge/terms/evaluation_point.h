@@ -27,6 +27,11 @@ bool p2pi_check_may_tend_to_zero(const p2pi_judge *self, const p2pi_findings *fo
 /** Turn the mean in self->sum into a feasible point, speculatively zeroing entries that appear to converge to 0. */
 p2p_status p2pi_check_try_zeros(p2pi_judge *self);
 
+/* ---- hidden_slopes.c */
+
+/** Returns true if this site's latest gradient is too uncertain to confirm the evaluation point. */
+bool p2pi_check_has_hidden_slope(const p2pi_judge *self);
+
 /* ---- walk_terms.c */
 
 /** Returns true for a user-defined minimisation. The objective of a built-in one is convex, and fits its gradient. */

@@ -5,6 +5,8 @@
 #include "core/judge/terms/evaluation_point.h"
 #include "core/problem/evaluation.h"
 
+#include <math.h>
+
 p2pi_check_vectors
 p2pi_terms_vectors(const p2pi_judge *self)
 {
@@ -122,5 +124,7 @@ p2pi_terms_place_of_value(p2pi_judge *self)
 p2p_status
 p2pi_terms_take(p2pi_judge *self, p2p_view g, p2p_view x)
 {
+    if (self->sums.need == P2PI_NEEDS_POINT && p2pi_check_has_hidden_slope(self))
+        self->s->evidence.hidden_slope = INFINITY;
     return p2pi_check_sums_take(&self->sums, g, x);
 }
