@@ -101,21 +101,49 @@ certificate_write(const char *path, const char *name, const p2p_identity *identi
     return p2p_save_finish(&save, certificate_save(&save, path, name, identity, force));
 }
 
+/* The public file may be missing, and one that belongs to another secret must not remain. */
+static p2p_status
+copy_pair(p2p_save *save, const char *from, const char *to)
+{
+    char from_secret[PATH_SIZE], to_secret[PATH_SIZE];
+
+    P2P_TRY(name_secret(from_secret, from));
+    P2P_TRY(name_secret(to_secret, to));
+    P2P_TRY(p2p_save_copy(save, from_secret, to_secret));
+    return output_exists(from) ? p2p_save_copy(save, from, to) : p2p_save_remove(save, to);
+}
+
+/* A node runs with the backup until the others know its new key, so a second rotation must not destroy it. */
+static p2p_status
+keep_earlier_backup(p2p_save *save, const char *old)
+{
+    char kept[PATH_SIZE + 16], secret[PATH_SIZE];
+    unsigned number = 0;
+
+    P2P_TRY(name_secret(secret, old));
+    if (!output_exists(secret))
+        return P2P_OK;
+    do {
+        snprintf(kept, sizeof kept, "%s-%u", old, ++number);
+        P2P_TRY(name_secret(secret, kept));
+    } while (output_exists(kept) || output_exists(secret));
+    return copy_pair(save, old, kept);
+}
+
 static p2p_status
 add_rotation(p2p_save *save, const char *path, const char *name, const p2p_identity *identity)
 {
-    char secret[PATH_SIZE], old[PATH_SIZE], old_secret[PATH_SIZE + 8];
+    char secret[PATH_SIZE], old[PATH_SIZE];
     p2p_identity before;
 
     P2P_TRY(name_secret(secret, path));
     snprintf(old, sizeof old, "%s.old", path);
-    snprintf(old_secret, sizeof old_secret, "%s_secret", old);
     const p2p_status st = p2p_identity_read(&before, secret);
 
     p2p_identity_clear(&before);
     P2P_TRY(st);
-    P2P_TRY(p2p_save_copy(save, secret, old_secret));
-    P2P_TRY(output_exists(path) ? p2p_save_copy(save, path, old) : p2p_save_remove(save, old));
+    P2P_TRY(keep_earlier_backup(save, old));
+    P2P_TRY(copy_pair(save, path, old));
     return certificate_save(save, path, name, identity, true);
 }
 

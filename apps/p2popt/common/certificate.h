@@ -24,7 +24,8 @@ p2p_status certificate_save(p2p_save *save, const char *path, const char *name, 
 p2p_text certificate_name(const char *shown, const char *hex);
 
 /**
- * Replace a key pair by a new one and keep the old one as PATH.old and PATH.old_secret, in place of any kept before.
+ * Replace a key pair by a new one and keep the old one as PATH.old and PATH.old_secret.
+ * An earlier backup moves to PATH.old-N, with the first free N.
  *
  * @return as certificate_write; P2P_EPARSE, P2P_EREFUSED as p2p_identity_read of the pair that is there.
  */
