@@ -16,6 +16,7 @@ check "it tells SIGTERM from a crash, and shows the verdict of the terminal" sce
 check "a node whose run is over tells systemd that it is ready" scenario finished_run
 check "a node announces its end only after it has waited for a crashed site" scenario late_stopping
 check "a file that is cut off is refused, and the log counts the present rows" scenario cut_file
+check "a site is warned that its last line is left out as unfinished" scenario unfinished_line
 check "a restart does not bypass the test of a robust service's file" scenario robust_restart
 check "excluded sites and failed fits are visible" scenario robust_troubles
 check "a stop during the wait for a site reports the published model" scenario stop_while_waiting

@@ -366,6 +366,14 @@ def cut_file():
     assert "100 rows in total, 40 at this site" in log_of(1) and "105 rows in total, 65 at this site" in log_of(0)
 
 
+def unfinished_line():
+    service = Service()
+    Path("1.csv").write_text(Path("1.csv").read_text().rstrip())
+    service.tables[1] = service.tables[1][:-1]
+    service.start()
+    assert ["has no line end" in log_of(rank) for rank in (0, 1)] == [False, True]
+
+
 def leaving_site():
     configure("--nodes 3 --rounds unlimited --data sample:heart --return-timeout 1s")
     nodes = [start(rank, "") for rank in range(3)]
