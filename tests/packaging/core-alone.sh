@@ -94,7 +94,7 @@ check "a timed round runs fedcomgate" chooses fedcomgate --data sample:heart $ti
 check "a timed round of a neural network runs diloco" chooses diloco --data sample:heart --problem mlp $timed
 check "a robust star runs gd" chooses gd --problem quadratic --topology star --aggregator geomed --compressor identity
 check "max-byzantine runs byz-ef21" chooses byz-ef21 --data sample:heart --nodes 8 --topology complete --max-byzantine 1
-check "a directed average runs sgp" chooses sgp --problem consensus --topology directed-ring
+check "a directed average runs choco-gossip" chooses choco-gossip --problem consensus --topology directed-ring
 check "a game over a channel runs d-eg" chooses d-eg --problem quadratic-game --topology complete --channel awgn
 
 # refuses FAMILY

@@ -13,4 +13,7 @@ const char *p2pi_obstacle_to_skipping(const p2pi_part *part);
 /** Computes p2pi_engine_traits.exact for a started method. */
 bool p2pi_is_exact(const p2pi_part *part);
 
+/** Returns true if a method with these traits uses each edge of a directed or time-varying graph both ways. */
+bool p2pi_method_needs_both_directions(unsigned method_traits, unsigned topology_traits);
+
 #endif

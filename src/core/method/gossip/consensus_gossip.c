@@ -6,6 +6,7 @@
  *
  * The sum of all x_i is constant, for any compression error. x_i is x_i(0) minus the flows over its edges, so a node
  * that fails removes only its own value from the sum. The dual variables of cold would only slow the consensus.
+ * This also holds on a time-varying graph, whose columns of W sum to 1. Test: auto-average-survives-restarts.
  *
  * Sources: Koloskova, Stich, Jaggi, ICML 2019, arXiv:1902.00340; the range of dyna-gossip: arXiv:2105.06697.
  */
@@ -32,18 +33,13 @@ consensus_send(void *instance, p2p_method_context *m)
     return p2p_collective_send(m, self->e, p2p_view_of(m->x));
 }
 
-/*
- * Add this round's exchange to the flows, and set x = own - flows. A time-varying graph has no flows, so x is updated
- * directly from the Laplacian in m->g.
- */
+/* Add this round's exchange to the flows, and set x = own - flows. */
 static p2p_status
 consensus_receive(void *instance, p2p_method_context *m)
 {
     consensus *self = instance;
-    p2p_status st = p2p_collective_laplacian(m, self->e, self->gossip, self->flows, m->g);
+    const p2p_status st = p2p_collective_laplacian(m, self->e, self->gossip, self->flows, P2PI_UNWANTED(m));
 
-    if (st == P2P_OK && self->flows == NULL)
-        p2p_vec_axpy(m->x, -self->gossip, p2p_view_of(m->g));
     p2pi_flows_settle(m, self->flows, self->own, m->x);
     return st;
 }
@@ -75,7 +71,7 @@ make_state(consensus *self, p2p_method_context *m, unsigned flags)
 {
     P2P_TRY(p2pi_check_gossip(m, self->gossip));
     P2P_TRY(p2p_state_vector(m, "own", P2P_STATE_LOCAL, 0, &self->own));
-    P2P_TRY(p2pi_flows_new(m, &self->flows));
+    P2P_TRY(p2p_duals_new(m, "given", &self->flows));
     return p2pi_open_references(m, "e", 1, flags, &self->e);
 }
 

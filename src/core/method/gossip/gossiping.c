@@ -32,17 +32,6 @@ p2pi_at_new_x(void *self, p2p_method_context *m)
     return p2pi_at_x(self, m);
 }
 
-/*
- * A flow is the net amount that this node has passed along an edge. Only a static undirected graph, which has no
- * topology flags, keeps flows.
- */
-p2p_status
-p2pi_flows_new(p2p_method_context *m, p2p_duals **out)
-{
-    *out = NULL;
-    return m->setting->topology == 0 ? p2p_duals_new(m, "given", out) : P2P_OK;
-}
-
 void
 p2pi_flows_settle(const p2p_method_context *m, const p2p_duals *flows, p2p_vec own, p2p_vec held)
 {

@@ -18,12 +18,10 @@ p2p_status p2pi_consensus_step(p2p_method_context *m, p2p_collective *e, double 
 p2p_view p2pi_at_new_x(void *self, p2p_method_context *m);
 
 /**
- * Create per-edge flows (flow updating) for a method that conserves a sum over the swarm, such as gradient tracking
- * or average consensus. A node's value is its own term minus the accumulated flows over its edges, so the sum is
- * conserved even if an edge fails. *out is NULL on a time-varying graph.
+ * held = own - flows, for a method that conserves a sum over the swarm, such as gradient tracking or average consensus
+ * (flow updating). A flow is the net amount that this node has passed along an edge, so the sum is conserved even if
+ * an edge fails. If flows is NULL, held is unchanged.
  */
-p2p_status p2pi_flows_new(p2p_method_context *m, p2p_duals **out);
-/** held = own - flows. If flows is NULL, held is unchanged. */
 void p2pi_flows_settle(const p2p_method_context *m, const p2p_duals *flows, p2p_vec own, p2p_vec held);
 
 /** The variant of its round that a method selected in `start`. The callbacks receive `state` as their instance. */
