@@ -503,12 +503,13 @@ p2pi_walk_conclude(p2pi_judge *self, p2pi_judgement *j)
 
 /* ---- the start */
 
+/* A run may creep along a valley until its round limit, and would then be called unbounded. */
 static bool
 may_follow_ray(const p2pi_judge *self)
 {
-    const bool is_given_up = self->s->descent.evidence == P2PI_RAY_IS_SHOWN && !self->s->request.is_trial;
+    const bool is_on_ray = self->s->descent.evidence >= P2PI_RAY_IS_LIKELY && !self->s->request.is_trial;
 
-    return is_given_up && self->precond.head->has_matrix && isfinite(mean_value(self)) &&
+    return is_on_ray && self->precond.head->has_matrix && isfinite(mean_value(self)) &&
            self->walks->restarts < RESTARTS_MAX;
 }
 
