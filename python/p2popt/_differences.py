@@ -18,6 +18,7 @@ _LONGEST_STEP = 1e3  # relative to max(|x|, 1); a step that exceeds it stops gro
 _MAX_RADIUS = 0.1  # relative to max(|x|, 1)
 _SHRINK = math.e**2  # irrational, because rounded values often give equal slopes at steps with a simple ratio
 _GROWTH, _NOISY_GROWTH = 32, 3  # ratios of successive steps
+_STEEP = 1e3  # a step that dwarfs x needs to raise f by no more than this factor
 _VALLEY_PASSES = 4  # each makes the direction of a valley about six times as accurate
 _BISECTIONS = 20  # in the search for the edge of a plateau
 _SAMPLES = (
@@ -73,7 +74,7 @@ class Line:
             self.slope = math.nan
         elif max(self._above, self._below) > 4 * _DOUBLE * abs(x):
             with np.errstate(all="ignore"):
-                first = self._difference(_FIRST_STEP * max(abs(x), 1))
+                first = self._first_difference()
                 if noise:
                     best = self._outgrow_noise(first, noise)
                 else:
@@ -114,6 +115,13 @@ class Line:
         steepness = max(abs(near), abs(other)) / step
         rounding = (_FLOAT if is_single else _DOUBLE) * (abs(self._f_x) + steepness * abs(self._x))
         return _Difference(step, (near - bend / 2) / move, bend, rounding, is_single)
+
+    def _first_difference(self) -> _Difference:
+        """In tiny units, the usual step raises f so far that the rounding errors of those values hide the slope."""
+        usual = self._difference(_FIRST_STEP * max(abs(self._x), 1))
+        if not (usual.step > abs(self._x) > 0 and 0 < _STEEP**2 * abs(self._f_x) < abs(usual.bend) < math.inf):
+            return usual
+        return self._difference(max(usual.step * math.sqrt(_STEEP * abs(self._f_x / usual.bend)), abs(self._x)))
 
     def _longer(self, last: _Difference, factor: float) -> _Difference | None:
         """Return None if the step cannot grow, or if f does not exist that far away."""

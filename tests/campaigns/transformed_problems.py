@@ -134,6 +134,8 @@ REQUIRED += [760122]
 REQUIRED += [781469, 780741]
 # A search for a valley follows the rounding errors of a warm start, or circles on a saturated loss.
 REQUIRED += [781893, 781479]
+# The usual step of finite differences is far too long for a variable in tiny units.
+REQUIRED += [FIRST_DECEPTIVE_SEED + 131]
 SAMPLE += REQUIRED
 # The name, the loss and its slope, as functions of the scores and the labels.
 LOSSES = [
