@@ -84,6 +84,21 @@ def test_a_penalty_and_bounds_give_exact_zeros(dim):
     assert_allclose(bounded.x, np.maximum(centre, 0), rtol=1e-6)
 
 
+@pytest.mark.parametrize("penalty", [0.1, 0.005])
+def test_correlated_columns_do_not_stall_a_lasso(penalty):
+    """Every third column nearly repeats its neighbour, so Newton's step takes one of the two far across its kink."""
+    random = np.random.default_rng(6)
+    X = random.normal(size=(600, 30))
+    X[:, 1::3] = X[:, ::3] + 0.01 * X[:, 1::3]
+    y = X @ (random.normal(size=30) * (random.random(30) < 0.4)) + random.normal(size=600)
+    fit = p2popt.fit(X, y, f"lasso:lambda={penalty}", nodes=3)
+    assert fit.verdict.success and fit.rounds <= 40
+    w = fit.x[:-1]
+    slopes = X.T @ (X @ w + fit.x[-1] - y) / len(y)
+    assert_allclose(slopes[w != 0], -penalty * np.sign(w[w != 0]), atol=1e-4)
+    assert np.all(abs(slopes[w == 0]) <= penalty + 1e-4)
+
+
 @pytest.mark.parametrize("topology", ["complete", "path"])
 @pytest.mark.parametrize("mu", [0, 1])
 def test_loops_of_the_default_stay_in_step(topology, mu):

@@ -3,6 +3,7 @@
 
 #include "core/problem/limits.h"
 
+#include <float.h>
 #include <math.h>
 #include <sys/param.h>
 
@@ -16,6 +17,10 @@ static const double RISE_SHARE_MAX = 0.95;
 static const double KEPT_SHARE = 0.1;
 /* Of a step that clipping spoils. More would leave no digit of it. */
 enum { HALVINGS_MAX = 60 };
+/* Times that further entries are pinned, and steps of conjugate gradients after each. */
+enum { PIN_PASSES = 4, PIN_STEPS = 8 };
+/* These steps end at this share of the first squared residual. */
+static const double PIN_RESIDUAL_SHARE = 1e-12;
 /* Rejections in a row may come from a coarse gradient at b, so after this number it is sent again. */
 enum { REJECTIONS = 4 };
 /* Below this share of the gain, s'y is taken for no curvature. */
@@ -28,6 +33,9 @@ static const double VALUE_ROUNDINGS = 1e4;
 static const double USER_VALUE_SHARE = 1e-5;
 /* Keeps the grid positive at an exact solution, and the squares of its errors normal. */
 static const double SPACING_MIN = 1e-150;
+
+/* The vectors of pin_work. */
+enum { PINNED_STEP, TARGETS, MULTIPLIERS, DIRECTION, IMAGE, PIN_VECTORS };
 
 void
 p2pi_model_init(p2pi_shared_model *self, const p2p_problem *problem, size_t columns, size_t pairs,
@@ -43,6 +51,7 @@ p2pi_model_init(p2pi_shared_model *self, const p2p_problem *problem, size_t colu
     self->slope = p2pi_lbfgs_vectors(memory, "model.slope", 1);
     self->step = p2pi_lbfgs_vectors(memory, NULL, 1);
     self->change = p2pi_lbfgs_vectors(memory, NULL, 1);
+    self->pin_work = problem->domain.active ? p2pi_lbfgs_vectors(memory, NULL, PIN_VECTORS) : vec(0, NULL);
     self->pairs.head = self->head != NULL ? &self->head->pairs : NULL;
     self->pairs.capacity = pairs;
     self->pairs.steps = p2pi_lbfgs_vectors(memory, "model.steps", pairs);
@@ -145,6 +154,102 @@ choose_free(p2pi_shared_model *self)
         slopes[k] = is_held ? 0 : slope;
     }
     return has_changed;
+}
+
+/*
+ * ---- pinning. Clipping one of two correlated entries leaves the other with a long step that nothing cancels, so that
+ * the radius collapses. Instead, the entries that leave their interval are pinned to its end, and the others minimise the
+ * model again: s = H (m - slope), with multipliers m on the pinned entries. This is the Schur complement form of an active
+ * set method. Test: test_correlated_columns_do_not_stall_a_lasso.
+ */
+
+static double *
+pin_vector(const p2pi_shared_model *self, size_t which)
+{
+    return p2pi_doubles_of(p2pi_nth(self->pin_work, which));
+}
+
+/* Give a target to each entry that the step takes out of its interval. Returns false if there is no new one. */
+static bool
+pin_violators(p2pi_shared_model *self)
+{
+    const double *b = self->b.data, *step = pin_vector(self, PINNED_STEP);
+    double *targets = pin_vector(self, TARGETS);
+    bool has_new = false;
+
+    for (size_t k = 0; k < self->b.dim; k++) {
+        const p2pi_limits l = interval_of(self, k);
+        const double entry = b[k] + step[k], feasible = p2pi_clip(entry, l.lower, l.upper);
+
+        if (feasible != entry && isnan(targets[k])) {
+            targets[k] = feasible - b[k];
+            has_new = true;
+        }
+    }
+    return has_new;
+}
+
+/* Set self->change to the distances from the targets, divided by t^2. Returns their squared length as a step. */
+static double
+measure_misses(p2pi_shared_model *self)
+{
+    const double *step = pin_vector(self, PINNED_STEP), *targets = pin_vector(self, TARGETS),
+                 *t = self->inverse.t.data;
+    double *misses = self->change.data, squares = 0;
+
+    for (size_t k = 0; k < self->b.dim; k++) {
+        const double miss = isnan(targets[k]) ? 0 : (targets[k] - step[k]) / t[k];
+
+        misses[k] = miss / t[k];
+        squares += miss * miss;
+    }
+    return squares;
+}
+
+/* Move the step to its targets, by preconditioned conjugate gradients for the multipliers. */
+static void
+reach_targets(p2pi_shared_model *self)
+{
+    const p2p_vec direction = p2pi_nth(self->pin_work, DIRECTION), image = p2pi_nth(self->pin_work, IMAGE);
+    double squares = measure_misses(self);
+    const double enough = PIN_RESIDUAL_SHARE * squares;
+
+    p2pi_assign(direction, self->change);
+    for (size_t i = 0; i < PIN_STEPS && squares > enough; i++) {
+        p2pi_assign(image, direction);
+        p2pi_model_apply(self, image);
+        const double earlier = squares, share = squares / p2pi_inner(direction, image);
+
+        p2pi_add(p2pi_nth(self->pin_work, MULTIPLIERS), share, direction);
+        p2pi_add(p2pi_nth(self->pin_work, PINNED_STEP), share, image);
+        squares = measure_misses(self);
+        p2p_vec_scale(direction, squares / earlier);
+        p2pi_add(direction, 1, self->change);
+    }
+}
+
+/* Replace self->step by the pinned one if the model falls along it. Without a sketch, H knows no correlations. */
+static void
+pin_step(p2pi_shared_model *self)
+{
+    if (self->pin_work.data == NULL || !self->inverse.head->has_sketch)
+        return;
+    const p2p_vec step = p2pi_nth(self->pin_work, PINNED_STEP), multipliers = p2pi_nth(self->pin_work, MULTIPLIERS);
+    const double *targets = pin_vector(self, TARGETS);
+
+    p2pi_assign(step, self->step);
+    p2p_vec_zero(multipliers);
+    p2p_vec_fill(p2pi_nth(self->pin_work, TARGETS), NAN);
+    for (size_t pass = 0; pass < PIN_PASSES && pin_violators(self); pass++)
+        reach_targets(self);
+    for (size_t k = 0; k < step.dim; k++)
+        if (!isnan(targets[k]))
+            p2pi_doubles_of(step)[k] =
+                targets[k] * (1 + 2 * DBL_EPSILON); /* so that clipping gives the exact limit */
+    const double descent = p2pi_inner(self->slope, step);
+
+    if (descent < 0 && descent + p2pi_inner(multipliers, step) < 0) /* twice the change of the model */
+        p2pi_assign(self->step, step);
 }
 
 /* ---- the last step, which is in self->step */
@@ -277,11 +382,22 @@ try_step(p2pi_shared_model *self, double share)
     return -p2pi_inner(self->slope, self->change);
 }
 
-/* Backtrack along the projected path, whose unclipped step has the gain `full`. Returns the gain of x. */
-static double
-project_step(p2pi_shared_model *self, double share, double full)
+/* Returns true if H has no curvature yet, so that only the radius gives the step a length. */
+static bool
+is_blind(const p2pi_shared_model *self)
 {
-    double gain = 0;
+    const p2pi_inverse_head *inverse = self->inverse.head;
+
+    return self->head->steepest == 0 && !inverse->has_sketch && !inverse->has_measured_scales;
+}
+
+/* Shorten the step to the radius, and backtrack along its projected path. Returns the gain of x. */
+static double
+project_step(p2pi_shared_model *self)
+{
+    const double full = -p2pi_inner(self->slope, self->step),
+                 reach = self->head->radius / length_of(self, self->step);
+    double share = is_blind(self) ? reach : fmin(reach, 1), gain = 0;
 
     for (size_t i = 0; i < HALVINGS_MAX; i++, share /= 2)
         if ((gain = try_step(self, share)) > KEPT_SHARE * share * full)
@@ -321,15 +437,6 @@ choose_grid(p2pi_shared_model *self, double gain, double trace, size_t nodes)
         h->spacing = fmax(precision * sqrt(h->noise), SPACING_MIN);
 }
 
-/* Returns true if H has no curvature yet, so that only the radius gives the step a length. */
-static bool
-is_blind(const p2pi_shared_model *self)
-{
-    const p2pi_inverse_head *inverse = self->inverse.head;
-
-    return self->head->steepest == 0 && !inverse->has_sketch && !inverse->has_measured_scales;
-}
-
 /* If the quantisation errors of g explain half of the gain, x stays at b for one trip, which costs no gradient. */
 static void
 choose_step(p2pi_shared_model *self, size_t nodes)
@@ -347,8 +454,10 @@ choose_step(p2pi_shared_model *self, size_t nodes)
     const double length = length_of(self, self->step), full = -p2pi_inner(self->slope, self->step);
     const bool needs_gradient = !(full > 2 * h->noise * trace) || h->rejections % REJECTIONS == REJECTIONS - 1;
 
-    if (!needs_gradient && isfinite(length))
-        gain = project_step(self, is_blind(self) ? h->radius / length : fmin(h->radius / length, 1), full);
+    if (!needs_gradient && isfinite(length)) {
+        pin_step(self);
+        gain = project_step(self);
+    }
     if (gain > 0 && isinf(h->radius) && !self->inverse.head->has_sketch)
         h->radius = length;
     h->stays = h->jumps = false;

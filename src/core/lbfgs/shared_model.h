@@ -4,7 +4,7 @@
  *
  *     H = L-BFGS(H_0),    x = clip(b - share H slope)
  *
- * restricted to the entries that no bound or kink holds.
+ * restricted to the entries that no bound or kink holds. With a sketch, the others also adapt to the clipped entries.
  *
  * Every node has a copy. It is a function of the decoded messages alone, computed with + - * / sqrt in a fixed order,
  * so that all copies are bitwise identical on any IEEE machine. Do not call BLAS, exp, log, pow or hypot here, and do
@@ -44,6 +44,7 @@ typedef struct {
     p2p_vec start, b, x;
     p2p_vec g, slope; /* the mean gradient of the smooth part at b, and that with the 1-norm on the free entries */
     p2p_vec step, change; /* scratch */
+    p2p_vec pin_work;     /* the first of several scratch vectors; no data without bounds or kinks */
 } p2pi_shared_model;
 
 /** What the nodes have measured at x, as means over the nodes. */
