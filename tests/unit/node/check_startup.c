@@ -399,6 +399,26 @@ START_TEST(one_welcome_without_a_mark_admits_no_other_data)
 }
 END_TEST
 
+/* Node _i holds a false mark of node 2, and returns it in its welcome. The data are unchanged. */
+START_TEST(one_false_mark_excludes_no_site)
+{
+    open_office(OFFICE_NODES_MAX, KEYS("max-byzantine=1", "second-order=no", "batch=4", "rounds=100000"));
+    office_kill(&office, 2);
+    p2pi_machine *liar = office.machine[_i];
+    uint8_t entry[4 + P2PI_MARK_BYTES] = { 2 };
+    const p2pi_node_message forged = { .from = p2pi_neighbour_of(&liar->node, 2),
+                                       .header.payload = sizeof entry,
+                                       .payload = entry };
+    p2pi_gradient_mark mark = p2pi_gradient_marks_held(liar->gradient_marks, forged.from);
+
+    ck_assert_uint_ne(mark.point, 0);
+    mark.projections[0] += 1e6;
+    p2pi_gradient_mark_write(entry + 4, &mark);
+    ck_assert_int_eq(p2pi_gradient_marks_take(liar->gradient_marks, &forged), P2PI_NO_CHANGE);
+    ck_assert_int_eq(return_with(1), P2P_OK);
+}
+END_TEST
+
 Suite *
 startup_suite(void)
 {
@@ -418,6 +438,7 @@ startup_suite(void)
     tcase_add_test(tc, a_restart_with_another_initial_point_gives_one_model);
     tcase_add_loop_test(tc, a_node_with_minibatches_cannot_return_with_other_data, 0, 2);
     tcase_add_test(tc, one_welcome_without_a_mark_admits_no_other_data);
+    tcase_add_loop_test(tc, one_false_mark_excludes_no_site, 0, 2);
     tcase_add_test(tc, a_node_that_misses_the_second_agreement_fails_alone);
     suite_add_tcase(suite, tc);
     return suite;

@@ -191,14 +191,15 @@ no_reply(void *user)
     return user;
 }
 
-/* Node 0 receives an enquiry over a connection with the key of the node `key`. */
+/* Node 0 receives an enquiry over a connection with the key of the node `key`. It announces another in 49 days. */
 static p2p_end
 end_after_enquiry(post_office *office, uint32_t key, uint32_t sender, unsigned flags)
 {
     uint8_t bytes[P2PI_HEADER_BYTES];
+    const p2pi_header h = { .kind = P2PI_ENQUIRY, .flags = flags, .sender = sender, .round = UINT32_MAX };
     message l = { key, 0, &(p2pi_packet){ .bytes = bytes, .len = sizeof bytes } };
 
-    p2pi_header_write(&(p2pi_header){ .kind = P2PI_ENQUIRY, .flags = flags, .sender = sender }, bytes);
+    p2pi_header_write(&h, bytes);
     l = office_copy(&l);
     office_wait(office, office->now + 1);
     office_deliver(office, &l);
@@ -223,6 +224,26 @@ START_TEST(only_its_own_key_stops_a_node_by_an_enquiry)
 }
 END_TEST
 
+/* The enquiries come once a second. Only those before the end count, and each for 10 s at most. */
+START_TEST(enquiries_delay_an_exit_by_at_most_10_seconds)
+{
+    p2p_swarm *swarm = swarm_of(OFFICE_NODES, (const char *const[]){ "problem=quadratic:dim=4", NULL });
+    static post_office office;
+
+    ck_assert_int_eq(office_open(&office, swarm), P2P_OK);
+    office.on_ask = no_reply;
+    ck_assert_int_eq(office_start(&office, 0), P2P_OK);
+    ck_assert_int_eq(end_after_enquiry(&office, 0, 0, P2PI_FLAG_STOP), P2P_END_STOPPED);
+    const double end = office.now;
+
+    while (p2pi_machine_serve_watchers(office.machine[0], office.now) && office.now < end + 20)
+        end_after_enquiry(&office, 1, 1, 0);
+    ck_assert_double_eq_tol(office.now - end, 10, 0.5);
+    office_close(&office);
+    p2p_swarm_destroy(&swarm);
+}
+END_TEST
+
 Suite *
 termination_suite(void)
 {
@@ -236,6 +257,7 @@ termination_suite(void)
     tcase_add_test(tc, a_node_alone_ends_at_once);
     tcase_add_test(tc, the_earlier_round_wins);
     tcase_add_test(tc, only_its_own_key_stops_a_node_by_an_enquiry);
+    tcase_add_test(tc, enquiries_delay_an_exit_by_at_most_10_seconds);
     suite_add_tcase(suite, tc);
     return suite;
 }

@@ -211,6 +211,53 @@ START_TEST(endless_duplicates_are_reported)
 }
 END_TEST
 
+static uint64_t
+number_near(p2p_random *r, uint64_t number)
+{
+    return below(r, 8) == 0 ? UINT64_MAX - below(r, 2) : number + below(r, 5) - 2;
+}
+
+/*
+ * End 1 forges numbers, acknowledgements and incarnations. That may lose its own messages, but end 0 must keep a
+ * consistent and limited window, and serve the next honest process at the other end.
+ */
+START_TEST(forged_heads_leave_the_window_intact)
+{
+    p2p_random r = p2p_random_open((uint64_t)_i, 0, 0, P2P_STREAM_INIT);
+    p2pi_lanes *lanes = &ends[0].lanes;
+
+    open_ends();
+    for (int step = 0; step < 2000; step++) {
+        p2pi_lane_head head = { .kind = (p2pi_head_kind)below(&r, P2PI_HEAD_EMPTY + 1) };
+
+        head.introduces = below(&r, 8) == 0;
+        head.skips = below(&r, 4) == 0;
+        head.sender = below(&r, 8) == 0 ? below(&r, 4) : ends[1].lanes.incarnation;
+        head.addressee = below(&r, 8) == 0 ? below(&r, 4) : lanes->incarnation;
+        head.number = number_near(&r, lanes->sources[0].expected);
+        head.acknowledgement = number_near(&r, below(&r, 2) ? lanes->first : lanes->end);
+        send_next(&ends[0]);
+        p2pi_lanes_hear(lanes, &lanes->of[below(&r, 2)].heard, &head);
+        p2pi_lanes_flush(lanes);
+        ck_assert(lanes->acknowledged <= lanes->first && lanes->first <= lanes->end && lanes->end == ends[0].sent);
+        ck_assert_uint_le(lanes->end - lanes->first, P2PI_KEPT_MAX);
+        ck_assert_uint_eq(lanes->kept_bytes, (lanes->end - lanes->first) * sizeof ends[0].sent);
+    }
+    disconnect_ends(0);
+    disconnect_ends(1);
+    ends[1] = (stream_end){ .got = ends[0].sent };
+    p2pi_lanes_init(&ends[1].lanes);
+    connect_ends(0);
+    connect_ends(1);
+    receive_everything();
+    for (int end = 0; end < 2; end++)
+        send_next(&ends[end]);
+    receive_everything();
+    ck_assert(ends[0].got == ends[1].sent && ends[1].got == ends[0].sent);
+    close_ends();
+}
+END_TEST
+
 /* Random bytes are either refused, or written back as they were. */
 START_TEST(a_head_has_one_encoding)
 {
@@ -243,6 +290,7 @@ zmq_lanes_suite(void)
     tcase_add_loop_test(tc, a_copy_overtakes_a_stalled_connection, 0, 2);
     tcase_add_test(tc, a_silent_receiver_acknowledges_in_time);
     tcase_add_test(tc, endless_duplicates_are_reported);
+    tcase_add_loop_test(tc, forged_heads_leave_the_window_intact, 0, 10);
     tcase_add_test(tc, a_head_has_one_encoding);
     suite_add_tcase(suite, tc);
     return suite;
