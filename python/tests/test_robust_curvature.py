@@ -71,6 +71,23 @@ def test_a_saddle_point_is_not_certified(targets, bounds):
     assert not result.success and result.verdict.reason == "not-certified"
 
 
+@pytest.mark.parametrize("rows, moving", [(40, 0), (160, 1)])
+def test_a_saddle_point_of_a_large_model_is_not_certified(rows, moving):
+    """A factorisation U V' of rank 2, in which only `moving` columns of the factors start away from 0."""
+    rng = np.random.default_rng(1)
+    common = rng.normal(size=(rows, 2)) @ rng.normal(size=(2, rows))
+
+    def gradient(x, target):
+        U, V = x.reshape(2, rows, 2)
+        errors = U @ V.T - target
+        return np.ravel([errors @ V, errors.T @ U])
+
+    jac = [lambda x, M=common + 0.1 * rng.normal(size=common.shape): gradient(x, M) for _ in range(4)]
+    x0 = 0.3 * rng.normal(size=(2, rows, 2)) * (np.arange(2) < moving)
+    result = p2popt.minimize(None, x0.ravel(), jac=jac, max_byzantine=1, rounds=400, tol=1)
+    assert not result.success and result.verdict.reason == "not-certified"
+
+
 @pytest.mark.parametrize("x0", [[0.5, 0.5, 0], [2, 0.1, 0]])
 def test_a_curved_valley_of_minima_is_certified(x0):
     """There, the sites with small targets have a concave direction."""

@@ -9,6 +9,7 @@
 #include "core/base/numeric/double_vectors.h"
 #include "core/base/numeric/hessian_free.h"
 #include "core/certificate/hessian_factor.h"
+#include "core/certificate/saddle_search.h"
 #include "core/certificate/subsets.h"
 #include "core/certificate/subspace.h"
 
@@ -47,13 +48,15 @@ struct p2pi_subspace_search {
     size_t levels;  /* reviewed for the current certificate */
     double excess;  /* of the decisive set at the last of them */
     p2p_vec vector; /* a point or a direction, in the type of x */
-    double *work;   /* for `newton`, or for preconditioning */
+    double *work;   /* for `newton`, `saddle`, or preconditioning */
     double scale;   /* of x */
     probe_kind probes;
     double first_curvature; /* along the gradient, as a short probe has measured it */
     size_t gradients;       /* used by `newton`, including its restarts */
     p2pi_hessian_free newton;
     bool is_solving; /* the next gradient belongs to `newton` */
+    p2pi_saddle_search saddle;
+    bool is_seeking_saddle;
 
     set_error *earlier; /* the sets that omit up to f sites, at the level before the last possible one */
     size_t earlier_count, earlier_columns;
@@ -68,6 +71,7 @@ p2pi_subspace_search_new(const p2pi_all_stats *all, p2p_view x, p2pi_direction_p
         return NULL;
     *self = (p2pi_subspace_search){ .all = all, .x = x, .precond = precond };
     self->vector = (p2p_vec){ p2pi_arena_array(arena, x.dim, p2p_dtype_size(x.type)), x.dim, x.type };
+    static_assert((int)P2PI_SADDLE_SEARCH_VECTORS <= (int)P2PI_HESSIAN_FREE_VECTORS);
     self->work = p2pi_arena_array(arena, P2PI_HESSIAN_FREE_VECTORS * x.dim, sizeof(double));
     self->earlier = p2pi_arena_array(arena, (size_t)p2pi_subsets_count(all->sites, all->f), sizeof *self->earlier);
     return p2pi_arena_status(arena) == P2P_OK ? self : NULL;
@@ -87,7 +91,7 @@ p2pi_subspace_search_reset(p2pi_subspace_search *self)
     self->all->subspace->reduced.dim = 0;
     self->all->subspace->margin = 0;
     self->levels = self->earlier_count = 0;
-    self->excess = 0;
+    self->excess = self->saddle.gain = 0;
 }
 
 void
@@ -95,7 +99,7 @@ p2pi_subspace_search_begin(p2pi_subspace_search *self, p2p_view start)
 {
     self->scale = fmax(p2p_vec_distance(self->x, start), SCALE_MIN * p2p_vec_norm2(self->x));
     self->gradients = 0;
-    self->is_solving = false;
+    self->is_solving = self->is_seeking_saddle = false;
     p2p_vec_copy(self->vector, self->x);
 }
 
@@ -309,15 +313,48 @@ has_precond(const p2pi_subspace_search *self)
 
 /*
  * Plain gradients miss the flat directions, which hold most of the spread. Without a preconditioner, a site's first
- * proposal is therefore its own Newton step. If the evaluation has failed (g.data is NULL), that step ends early, and
- * any other proposal is empty.
+ * proposal is therefore its own Newton step.
  */
+static p2p_view
+propose_descent(p2pi_subspace_search *self, p2p_view g)
+{
+    return count_columns(self) > 0 || has_precond(self) ? propose_gradient(self, g) : propose_newton_step(self, g);
+}
+
+/* The search for a saddle point precedes the first proposal. */
+static p2p_view
+seek_saddle(p2pi_subspace_search *self, p2p_view g)
+{
+    p2pi_saddle_search *saddle = &self->saddle;
+    const double length = cbrt(p2p_dtype_epsilon(self->x.type)) * (self->scale > 0 ? self->scale : 1);
+
+    if (self->is_seeking_saddle)
+        self->is_seeking_saddle = g.data != NULL && p2pi_saddle_search_step(saddle, g);
+    else
+        self->is_seeking_saddle = p2pi_saddle_search_begin(saddle, self->x, g, length, self->work);
+    if (self->is_seeking_saddle) {
+        p2pi_saddle_search_point(saddle, self->vector);
+        return (p2p_view){ 0 };
+    }
+    p2pi_assign(self->vector, saddle->g);
+    return propose_descent(self, p2p_view_of(self->vector));
+}
+
+double
+p2pi_subspace_search_saddle_gain(const p2pi_subspace_search *self)
+{
+    return self->saddle.gain;
+}
+
+/* If the evaluation has failed (g.data is NULL), a search ends early, and any other proposal is empty. */
 p2p_view
 p2pi_subspace_search_propose(p2pi_subspace_search *self, p2p_view g)
 {
     if (self->is_solving)
         return propose_newton_step(self, g);
-    if (g.data == NULL)
+    if (g.data == NULL && !self->is_seeking_saddle)
         return (p2p_view){ self->vector.data, 0, self->x.type };
-    return count_columns(self) > 0 || has_precond(self) ? propose_gradient(self, g) : propose_newton_step(self, g);
+    const bool may_be_saddle = count_columns(self) == 0 && p2pi_is_relative_to_spread(self->all->shape);
+
+    return may_be_saddle ? seek_saddle(self, g) : propose_descent(self, g);
 }

@@ -44,6 +44,8 @@ p2p_status p2pi_subspace_search_deepen(p2pi_subspace_search *self, const bool *i
 p2p_view p2pi_subspace_search_point(const p2pi_subspace_search *self);
 /** Use that gradient. Returns the proposal, whose data pointer is NULL if it needs another gradient. */
 p2p_view p2pi_subspace_search_propose(p2pi_subspace_search *self, p2p_view g);
+/** Returns what this site's own loss gains by leaving a saddle point that the subspace misses (saddle_search.h). */
+double p2pi_subspace_search_saddle_gain(const p2pi_subspace_search *self);
 /** Add a site's proposal, which may be unaligned or NULL. The basis is then not empty. P2P_ENOMEM. */
 p2p_status p2pi_subspace_search_accept(p2pi_subspace_search *self, const void *direction);
 
