@@ -170,8 +170,9 @@ def train(problem, rows, *options):
         ]
         for seed in SEEDS:
             done = subprocess.run([*command, f"--seed={seed}", f"--output={folder}"], capture_output=True, text=True)
-            if done.returncode != 0:
-                sys.exit(f"sgd.py: {' '.join(done.args)}: {done.stderr}")
+            # The few rounds of --quick may not train a model, which the verdict then reports as a failure.
+            if done.returncode != 0 and not (LIMIT and '"not converged"' in done.stdout):
+                sys.exit(f"sgd.py: {' '.join(done.args)}: {done.stderr}{done.stdout}")
             models.append(np.load(f"{folder}/solution.npy").ravel())
             summaries.append(json.loads(done.stdout))
     return models, summaries
