@@ -56,7 +56,7 @@ COUNTS = np.round(50 + SCORES)
     ],
 )
 def test_a_model_begins_at_the_best_constant(problem, labels, intercepts):
-    result = fit(A, labels, f"{problem}{',' if ':' in problem else ':'}intercept=yes", rounds=1)
+    result = fit(A, labels, f"{problem}{',' if ':' in problem else ':'}intercept=yes", rounds=1, tolerance=0)
     assert result.x[-len(intercepts) :] == pytest.approx(intercepts, abs=1e-3)
 
 
@@ -77,14 +77,16 @@ def test_the_constant_follows_weights_offsets_and_trials(tmp_path, problem, opti
     np.savetxt(tmp_path / "t.csv", np.c_[labels, EXTRA, A[:, :2]], delimiter=",", header="y,extra,a,b", comments="")
     command = f"run --data csv:label=y,{option}=extra:t.csv --problem {problem} --batch 16 --rounds 1 --transport sim"
     subprocess.run(
-        [os.environ["P2POPT"], *command.split(), "--nodes=4", "--output=."], cwd=tmp_path, capture_output=True
+        [os.environ["P2POPT"], *command.split(), "--nodes=4", "--tolerance=0", "--output=."],
+        cwd=tmp_path,
+        capture_output=True,
     )
     assert np.load(tmp_path / "solution.npy").ravel()[-1] == pytest.approx(intercept, abs=1e-3)
 
 
 @pytest.mark.parametrize("problem", ["ridge:intercept=yes", "mlp:hidden=4,loss=squares"])
 def test_a_short_run_is_no_better_than_a_constant(problem):
-    verdict = fit(A, 1e4 * FAR, problem, rounds=5).verdict
+    verdict = fit(A, 1e4 * FAR, problem, rounds=5, second_order="no").verdict
     assert verdict.outcome == "not converged" and "no better than a constant" in str(verdict)
 
 
@@ -129,9 +131,10 @@ def test_the_verdict_reports_the_loss_of_a_user_problem():
 
 
 def test_a_user_problem_fails_if_its_loss_has_risen():
+    """The verified steps would return to the initial point, so the tolerance turns them off."""
     solution = np.linalg.lstsq(WITH_ONES, FAR, rcond=None)[0]
     with pytest.warns(p2popt.ToleranceWarning, match="no better than the initial point"):
-        assert not minimize(FAR, 4, solution, rounds=20).success
+        assert not minimize(FAR, 4, solution, rounds=20, tolerance=0).success
 
 
 def test_the_finish_trains_a_model_that_the_rounds_leave_worse_than_a_constant():

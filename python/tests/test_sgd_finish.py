@@ -1,4 +1,4 @@
-"""The verified steps that end a user-defined SGD, and the test of runs without them; see p2popt-sgd(7)."""
+"""The verified steps that end SGD, and the test of runs without them; see p2popt-sgd(7)."""
 
 import numpy as np
 import pytest
@@ -188,8 +188,53 @@ def test_labels_far_from_zero_excuse_no_untrained_model():
 
 
 def test_a_built_in_model_that_is_less_than_half_way_fails():
-    outcomes = [p2popt.fit(Z[:, :4], LABELS, "logistic", batch=BATCH, rounds=rounds) for rounds in (10, 100)]
+    outcomes = [p2popt.fit(Z[:, :4], LABELS, batch=BATCH, rounds=rounds, second_order="no") for rounds in (10, 100)]
     assert [result.verdict.success for result in outcomes] == [False, True]
+
+
+def correlated_table():
+    """The columns have a correlation of 0.99, and the labels depend only on their differences."""
+    rng = np.random.default_rng(1)
+    own, weights = rng.normal(size=(2000, 20)), rng.normal(size=20)
+    scores = own @ (weights - weights.mean()) / 2
+    return 0.1 * own + rng.normal(size=(2000, 1)), 1.0 * (rng.random(2000) < logistic(scores))
+
+
+def fit_built_in(X, y, problem, nodes=NODES, batch=BATCH, **settings):
+    """Return the result, and its excess over the fit with full gradients, where 1 is a constant prediction."""
+    result, least = p2popt.fit(X, y, problem, nodes, batch=batch, **settings), p2popt.fit(X, y, problem).objective
+    constant = p2popt.fit(0 * X, y, problem).objective
+    return result, (result.objective - least) / (constant - least)
+
+
+@pytest.mark.parametrize("problem", ["logistic", "logistic:l1=1e-4"])
+def test_a_built_in_model_learns_correlated_columns(problem):
+    result, error = fit_built_in(*correlated_table(), problem)
+    assert result.verdict.success and error < 0.02
+
+
+def test_a_batch_of_one_row_ends_near_the_minimum():
+    result, error = fit_built_in(*correlated_table(), "least-squares", nodes=2, batch=1)
+    assert result.verdict.success and error < 0.03
+
+
+@pytest.mark.parametrize("problem", ["logistic", "logistic:l1=1e-5"], ids=["refit", "verified steps"])
+def test_a_robust_built_in_model_learns_raw_columns(problem):
+    result, error = fit_built_in(RAW[:, :4] + [0, 100, 0, 0], 1.0 * LABELS, problem, max_byzantine=1)
+    assert result.verdict.success and error < 0.02
+
+
+@pytest.mark.parametrize("rounds", [5, 20])
+def test_a_short_run_keeps_a_warm_start(rounds):
+    result = fit(RAW, start=np.linalg.lstsq(RAW, Y, rcond=None)[0], rounds=rounds)
+    assert result.success and excess(RAW, Y, result.x) < 0.01
+
+
+def test_the_steps_keep_the_prox_of_a_method():
+    """With independent columns of variance 1, the penalty shortens each coefficient by lambda."""
+    method = "acold:prox=l1:lambda=0.5"
+    for x in fit(Z, method=method).x, p2popt.fit(Z[:, :4], Y, "least-squares", NODES, batch=BATCH, method=method).x:
+        assert x[:4] == pytest.approx([0.5, 0.3, 0.1, 0.2], abs=0.07)
 
 
 def network(X, hidden, size, decay=0, **settings):

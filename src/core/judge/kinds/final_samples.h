@@ -1,5 +1,5 @@
 /*
- * Carries the finish of a user-defined SGD (core/judge/numerics/sgd_finish.h) over the waves of the final check. The
+ * Carries the finish of SGD (core/judge/numerics/sgd_finish.h) over the waves of the final check. The
  * first moments travel with the scores of the mean model, so a run that needs no step pays no further wave. All other
  * sums belong to auxiliary points, after which the result is scored.
  *
@@ -10,10 +10,12 @@
 
 #include "core/judge/state/judge_state.h"
 
-/** Create the sums, if the problem is a user-defined minimisation. The arena reports a lack of memory. */
+/** Create the sums, if the problem can use them. The arena reports a lack of memory. */
 void p2pi_samples_init(p2pi_judge *self);
-/** Root only. Order the first moments at the mean model in self->sum. P2P_ENOMEM. */
-p2p_status p2pi_samples_order_first(p2pi_judge *self, bool may_be_network);
+/** Returns the number of rows in a draw, or 0 if the application has declared none. */
+size_t p2pi_samples_batch(const p2pi_judge *self);
+/** Root only. Order the first moments at the mean model in self->sum (p2pi_finish_setting). P2P_ENOMEM. */
+p2p_status p2pi_samples_order_first(p2pi_judge *self, bool may_be_network, p2p_view warm_start);
 /** Begin the sums that the request orders. Returns true if this site, which `draws` or not, needs a gradient. */
 bool p2pi_samples_begin(p2pi_judge *self, bool draws);
 /** Returns the point of that gradient. */

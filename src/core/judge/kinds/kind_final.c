@@ -1,7 +1,8 @@
 /*
  * The final check, which follows the rounds of a run with noisy gradients
  * (core/node/protocol/shutdown/final_average.h). It delivers the mean model to every node, sums scores instead of
- * gradients (check_scores.h), and always ends the run. A model with a 1-norm is first made sparse (proximal_finish.h).
+ * gradients (check_scores.h), and always ends the run. The model first gets the steps of sgd_finish.h, and a
+ * built-in one with a 1-norm is then made sparse (proximal_finish.h).
  *
  * A node may withhold its model or its scores (p2pi_final_share). The result then excludes its site.
  *
@@ -21,6 +22,8 @@
 
 /* A model with more parameters and unequal initial values may be a neural network, which the finish does not help. */
 enum { STEPPED_DIM_MAX = 256 };
+/* A built-in model is still improving if its last step has gained this share of its lead over a constant prediction. */
+static const double STEEP_GAIN = 0.05;
 
 struct p2pi_final_evaluations {
     p2p_problem *validation;
@@ -33,7 +36,9 @@ struct p2pi_final_evaluations {
     bool has_samples; /* this site owes gradients, of which the first may come with AT_MODEL */
     uint32_t answers; /* so far, at all points */
     bool may_step;
-    size_t *rows; /* minibatch rows; NULL if the application draws them */
+    double sgd_value; /* root only: a built-in problem's loss before the steps; NaN once they are reviewed */
+    bool owes_zeros;  /* root only: the proximal finish is still to come */
+    size_t *rows;     /* minibatch rows; NULL if the application draws them */
     p2pi_gradient_guard guard;
     bool has_guard;
 };
@@ -51,10 +56,10 @@ p2pi_final_evaluations_new(p2pi_arena *arena, p2p_problem *validation)
 p2p_status
 p2pi_final_enable_evaluations(p2pi_judge *self, bool has_app_loop, bool may_step)
 {
-    const size_t batch = (size_t)self->values->batch;
+    const size_t batch = p2pi_samples_batch(self);
 
     self->flags |= has_app_loop ? P2PI_CHECKS_APP_LOOP : 0;
-    if (self->samples.residual == NULL)
+    if (self->samples.trend != NULL)
         p2pi_check_allocate_vector(self, &self->final->start);
     if (self->problem->samples > 0 && batch > 0)
         self->final->rows = p2pi_arena_array(self->arena, batch, sizeof *self->final->rows);
@@ -162,7 +167,7 @@ static p2p_status
 compute_gradient(p2pi_judge *self)
 {
     const p2pi_minibatch_draw draw = { .rows = self->final->rows,
-                                       .size = (size_t)self->values->batch,
+                                       .size = p2pi_samples_batch(self),
                                        .seed = (uint64_t)self->values->seed,
                                        .rank = self->rank,
                                        .number = draw_of(self),
@@ -257,7 +262,7 @@ p2pi_final_scores(const p2pi_judge *self)
 void
 p2pi_final_add(p2pi_judge *self, const p2pi_scores *scores, const p2pi_terms_layout *layout, const uint8_t *details)
 {
-    if (layout->is_auxiliary && self->finish != NULL) {
+    if (layout->is_auxiliary && layout->sampling.draws == 0 && self->finish != NULL) {
         memcpy(self->work.data, details, p2pi_judge_vector_bytes(self));
         p2p_vec_axpy(self->sum, 1, p2p_view_of(self->work));
         self->s->evidence.weight += layout->evidence.weight;
@@ -289,25 +294,33 @@ copy_iterate(p2pi_judge *self, const p2pi_round_outcome *round)
     return false;
 }
 
-/* A neural network cannot start with equal weights, because its hidden units would stay identical. */
 static bool
-may_be_neural_network(const p2pi_judge *self)
+has_constant_start(const p2pi_judge *self)
 {
     const p2p_view start = p2p_view_of(self->final->start);
     bool is_constant = self->final->has_start;
 
     for (size_t k = 1; is_constant && k < start.dim; k++)
         is_constant = p2p_vec_get(start, k) == p2p_vec_get(start, 0);
-    return !is_constant || (self->problem->flags & P2P_PROBLEM_NEURAL_NETWORK);
+    return is_constant;
 }
 
-/* Steps would undo an early stop against overfitting. */
+/* A neural network cannot start with equal weights, because its hidden units would stay identical. */
+static bool
+may_be_neural_network(const p2pi_judge *self)
+{
+    return (self->problem->flags & P2P_PROBLEM_NEURAL_NETWORK) ||
+           !(p2pi_problem_is_built_in(self->problem) || has_constant_start(self));
+}
+
+/* Steps would undo an early stop against overfitting, or the exact zeros of a result that is only scored again. */
 static bool
 takes_steps(const p2pi_judge *self)
 {
     const bool is_large_network = self->dim > STEPPED_DIM_MAX && may_be_neural_network(self);
+    const bool is_sparse = self->finish != NULL && self->facts.repeats;
 
-    return self->final->may_step && self->facts.round >= self->values->rounds && !is_large_network;
+    return self->final->may_step && self->facts.round >= self->values->rounds && !is_large_network && !is_sparse;
 }
 
 /* Turn the sum into the final model. If no node contributed a model, all nodes take the root's. */
@@ -318,7 +331,9 @@ choose_point(p2pi_judge *self)
         p2p_vec_copy(self->sum, p2p_view_of(self->point));
         return P2P_OK;
     }
-    if (!self->facts.repeats)
+    self->final->sgd_value = NAN;
+    self->final->owes_zeros = self->finish != NULL && takes_steps(self);
+    if (!self->facts.repeats && !takes_steps(self))
         p2pi_proximal_finish_begin(self);
     P2P_TRY(p2pi_check_project_mean(self));
     if (self->samples.residual != NULL) {
@@ -328,13 +343,15 @@ choose_point(p2pi_judge *self)
         return P2P_OK;
     }
     const bool may_be_network = self->dim > P2PI_TOY_DIM_MAX && may_be_neural_network(self);
+    const bool may_be_warm = self->final->has_start && !has_constant_start(self);
+    const p2p_view warm_start = may_be_warm ? p2p_view_of(self->final->start) : P2P_NO_VECTOR;
 
-    return takes_steps(self) ? p2pi_samples_order_first(self, may_be_network) : P2P_OK;
+    return takes_steps(self) ? p2pi_samples_order_first(self, may_be_network, warm_start) : P2P_OK;
 }
 
-/* The trend of the rounds accompanies each point that is scored. */
+/* Prepare the questions at a point. The trend of the rounds accompanies each one that is scored. */
 static void
-evaluate_user_defined(p2pi_judge *self, bool counts)
+evaluate_minimisation(p2pi_judge *self, bool counts)
 {
     const p2pi_point_request *request = &self->s->request;
     struct p2pi_final_evaluations *f = self->final;
@@ -343,7 +360,7 @@ evaluate_user_defined(p2pi_judge *self, bool counts)
     if (self->samples.trend != NULL)
         p2pi_trend_begin(self->samples.trend, counts && !request->is_auxiliary);
     f->has_samples = p2pi_samples_begin(self, counts && f->may_step);
-    if (counts && !request->is_auxiliary)
+    if (counts && !request->is_auxiliary && !p2pi_problem_is_built_in(self->problem))
         begin_questions(self);
     else if (f->has_samples) {
         f->question = SAMPLING;
@@ -363,6 +380,12 @@ evaluate_game(p2pi_judge *self, bool counts)
     self->sums.need = self->final->has_samples ? P2PI_NEEDS_POINT : P2PI_NEEDS_NOTHING;
 }
 
+static bool
+is_proximal_point(const p2pi_judge *self)
+{
+    return self->finish != NULL && self->s->request.is_auxiliary && self->s->request.sampling.draws == 0;
+}
+
 /* Score the model on the local data, unless this site withholds its scores. */
 static p2p_status
 evaluate(p2pi_judge *self, bool has_copy, bool *counts)
@@ -374,13 +397,10 @@ evaluate(p2pi_judge *self, bool has_copy, bool *counts)
         evaluate_game(self, *counts);
         return P2P_OK;
     }
-    if (!p2pi_problem_is_built_in(self->problem)) {
-        evaluate_user_defined(self, *counts);
-        return P2P_OK;
-    }
-    if (self->s->request.is_auxiliary)
+    evaluate_minimisation(self, *counts);
+    if (is_proximal_point(self))
         return p2pi_proximal_finish_evaluate(self, *counts);
-    if (!*counts)
+    if (!*counts || self->s->request.is_auxiliary || !p2pi_problem_is_built_in(self->problem))
         return P2P_OK;
     self->final->scores =
         p2pi_scores_at(self->problem, self->final->validation, p2p_view_of(self->point), self->work);
@@ -423,6 +443,46 @@ judge_training(const p2pi_judge *self, p2pi_check_result *result)
     result->findings.unsolved = scores->missed.count > 0 ? scores->missed.at[0] + 1 : 0;
 }
 
+/* A few hard rows keep the score of a good classifier high, so the loss must confirm it. */
+static void
+judge_built_in(const p2pi_judge *self)
+{
+    const p2pi_finish_outcome found = p2pi_sgd_finish_outcome(self->samples.finish);
+    p2pi_scores *scores = &self->final->scores;
+    const double lead =
+        p2pi_scores_mean(scores, P2PI_SCORE_CONSTANT_VALUE) - p2pi_scores_mean(scores, P2PI_SCORE_VALUE);
+
+    if (found.is_untrained && found.last_gain > STEEP_GAIN * lead)
+        scores->of[P2PI_SCORE_TRAINING] = (p2pi_score){ -1, 1 };
+}
+
+/*
+ * Returns true if self->sum has become the next point of a built-in problem. The draws can miss rare rows that a step
+ * harms, so the loss over all rows decides whether the steps are kept.
+ */
+static bool
+continue_built_in(p2pi_judge *self)
+{
+    struct p2pi_final_evaluations *f = self->final;
+    const double value = p2pi_scores_mean(&f->scores, P2PI_SCORE_VALUE);
+
+    if (!self->s->request.is_auxiliary && self->s->request.sampling.draws > 0)
+        f->sgd_value = value;
+    if (p2pi_samples_conclude(self))
+        return true;
+    const bool has_risen = isfinite(f->sgd_value) && !(value <= f->sgd_value), goes_on = has_risen || f->owes_zeros;
+
+    if (has_risen)
+        p2pi_sgd_finish_undo(self->samples.finish, self->sum);
+    else if (goes_on)
+        p2p_vec_copy(self->sum, p2p_view_of(self->point));
+    if (f->owes_zeros)
+        p2pi_proximal_finish_begin(self);
+    f->sgd_value = NAN;
+    f->owes_zeros = false;
+    return goes_on;
+}
+
 static p2p_status
 judge_game(const p2pi_judge *self)
 {
@@ -439,14 +499,18 @@ judge_game(const p2pi_judge *self)
 static p2p_status
 conclude(p2pi_judge *self, p2pi_judgement *j)
 {
-    if (self->s->request.is_auxiliary && self->finish != NULL)
+    if (is_proximal_point(self))
         p2pi_proximal_finish_conclude(self, j);
+    else if (p2pi_problem_is_built_in(self->problem) && self->samples.finish != NULL)
+        j->has_next_point = continue_built_in(self);
     else
         j->has_next_point = p2pi_samples_conclude(self);
     if (j->has_next_point)
         return P2P_OK;
     if (self->samples.trend != NULL)
         judge_training(self, &j->result);
+    else if (self->samples.finish != NULL)
+        judge_built_in(self);
     if (self->samples.residual != NULL && self->s->request.sampling.draws > 0)
         P2P_TRY(judge_game(self));
     j->result.nodes = (uint32_t)self->facts.contributors;

@@ -1,6 +1,6 @@
 /*
  * Gives exact zeros to a built-in model with a 1-norm after SGD. The noise of the minibatches keeps every coefficient
- * away from 0, so the final check (kind_final.c) takes a few proximal gradient steps from the mean model before it
+ * away from 0, so the final check (kind_final.c) takes a few proximal gradient steps from the model before it
  * scores the result. For each of these auxiliary points, the sites sum their loss and their gradient over all rows.
  *
  * The steps are taken in the scaled and centred variables. Their length comes from the curvature along the previous
@@ -17,7 +17,7 @@ typedef struct p2pi_proximal_finish p2pi_proximal_finish;
 
 /** Returns NULL if the problem needs none. The arena reports a lack of memory. */
 p2pi_proximal_finish *p2pi_proximal_finish_new(const p2pi_judge *self);
-/** Root only. Make the mean model in self->sum the first auxiliary point, if self->finish exists. */
+/** Root only. Make the model in self->sum the first auxiliary point, if self->finish exists. */
 void p2pi_proximal_finish_begin(p2pi_judge *self);
 /** Begin the sums at an auxiliary point, with this site's terms if it `has_data`. Returns errors of the problem. */
 p2p_status p2pi_proximal_finish_evaluate(p2pi_judge *self, bool has_data);

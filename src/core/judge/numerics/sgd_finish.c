@@ -57,9 +57,10 @@ struct p2pi_sgd_finish {
     unsigned sums, steps;
     double spent;
     double first_score, score, unit;
-    double gain, last_gain; /* of all steps, and of the latest */
-    unsigned idle_steps;    /* the latest ones, whose gain was negligible */
-    bool is_retrying;       /* the last search has failed */
+    double gain;                                      /* of all steps */
+    unsigned idle_steps;                              /* the latest ones, whose gain was negligible */
+    enum { MAY_RETURN, RETURNING, STAYING } way_back; /* to the warm start */
+    bool is_retrying;                                 /* the last search has failed */
     p2pi_finish_outcome outcome;
 
     /* The search along a direction. */
@@ -101,6 +102,14 @@ p2pi_finish_outcome
 p2pi_sgd_finish_outcome(const p2pi_sgd_finish *self)
 {
     return self->outcome;
+}
+
+void
+p2pi_sgd_finish_undo(p2pi_sgd_finish *self, p2p_vec x)
+{
+    p2p_vec_copy(self->best, p2p_view_of(self->first));
+    p2p_vec_copy(x, p2p_view_of(self->first));
+    self->outcome = (p2pi_finish_outcome){ 0 };
 }
 
 static p2p_view
@@ -174,7 +183,7 @@ end_with_slope(p2pi_sgd_finish *self, p2p_vec next)
 {
     const bool is_network = self->setting.may_be_network && self->gain < NETWORK_GAIN_MAX * self->unit;
     const bool is_idle = self->idle_steps == IDLE_STEPS_MAX, has_gained = self->steps > 0 && self->idle_steps == 0;
-    const bool gains_much = is_effective(self) && self->last_gain > UNFINISHED_GAIN * self->unit;
+    const bool gains_much = is_effective(self) && self->outcome.last_gain > UNFINISHED_GAIN * self->unit;
     const bool is_unfinished = is_exhausted(self) && gains_much && !is_network;
 
     if (is_network && !is_effective(self)) {
@@ -196,6 +205,7 @@ p2pi_sgd_finish_begin(p2pi_sgd_finish *self, size_t sites, p2p_vec x)
         p2p_vec_copy(x, p2p_view_of(self->best));
     p2p_vec_zero(self->move);
     self->head.count = 0;
+    self->way_back = self->steps == 0 && self->setting.warm_start.data != NULL ? MAY_RETURN : STAYING;
     self->outcome = (p2pi_finish_outcome){ 0 };
     return order_moments(self, p2pi_clip(affordable, FEWEST_DRAWS, USUAL_DRAWS), sites);
 }
@@ -324,6 +334,36 @@ has_slope(p2pi_sgd_finish *self)
            self->score > SCORE_MIN;
 }
 
+static p2pi_sampling_order
+begin_search(p2pi_sgd_finish *self, p2p_vec next)
+{
+    learn_curvature(self);
+    choose_direction(self);
+    self->reach = REACH;
+    self->shifts = 0;
+    self->best_gain = 0;
+    return order_profile(self, 1, next);
+}
+
+/*
+ * The first steps of SGD are far too long for raw columns, so the rounds can spoil a warm start. Returns true if the
+ * loss clearly falls towards it, and makes that the direction. Test: test_a_short_run_keeps_a_warm_start.
+ */
+static bool
+leads_to_warm_start(p2pi_sgd_finish *self)
+{
+    const p2pi_gradient_moments *moments = self->setting.moments;
+    double *way = self->direction.data, slope = 0;
+
+    for (size_t k = 0; k < self->dim; k++) {
+        way[k] = p2p_vec_get(self->setting.warm_start, k) - p2p_vec_get(base_of(self), k);
+        slope += way[k] * p2pi_moments_mean(moments, k);
+    }
+    const double deviation = p2pi_moments_deviation_along(moments, p2p_view_of(self->direction));
+
+    return slope < -SIGNIFICANT * deviation / sqrt(p2pi_moments_count(moments));
+}
+
 /* Few draws suffice for a long step, but not to end the steps. */
 static p2pi_sampling_order
 take_moments(p2pi_sgd_finish *self, size_t sites, p2p_vec next)
@@ -352,11 +392,10 @@ take_moments(p2pi_sgd_finish *self, size_t sites, p2p_vec next)
         return end(self, next);
     if (is_exhausted(self) || self->idle_steps == IDLE_STEPS_MAX)
         return end_with_slope(self, next);
-    learn_curvature(self);
-    choose_direction(self);
-    self->reach = REACH;
-    self->shifts = 0;
-    self->best_gain = 0;
+    self->way_back = self->way_back == MAY_RETURN && leads_to_warm_start(self) ? RETURNING : STAYING;
+    if (self->way_back == STAYING)
+        return begin_search(self, next);
+    self->reach = 1;
     return order_profile(self, 1, next);
 }
 
@@ -368,7 +407,7 @@ take_step(p2pi_sgd_finish *self, size_t sites, p2p_vec next)
     for (size_t k = 0; k < self->dim; k++)
         p2p_vec_set(self->move, k, p2p_vec_get(p2p_view_of(self->best), k) - p2p_vec_get(base_of(self), k));
     self->gain += self->best_gain;
-    self->last_gain = self->best_gain;
+    self->outcome.last_gain = self->best_gain;
     self->idle_steps = self->best_gain < GAIN_MIN * self->unit ? self->idle_steps + 1 : 0;
     self->steps++;
     self->is_retrying = false;
@@ -445,13 +484,31 @@ take_profile(p2pi_sgd_finish *self, size_t sites, p2p_vec next)
     return order_profile(self, fmax(CAREFUL_DRAWS / (double)sites, 2), next);
 }
 
+/*
+ * Unless the model of SGD is the better one, begin again at the warm start. The way there says little about the
+ * curvature near it, so it gives no pair.
+ */
+static p2pi_sampling_order
+take_return(p2pi_sgd_finish *self, size_t sites, p2p_vec next)
+{
+    p2pi_measured_rise at[P2PI_KNOTS];
+
+    self->way_back = STAYING;
+    p2pi_profile_rises(self->setting.profile, at);
+    if (!(at[P2PI_KNOTS - 1].rise < -SIGNIFICANT * at[P2PI_KNOTS - 1].error))
+        return begin_search(self, next);
+    p2pi_profile_knot(self->setting.profile, P2PI_KNOTS - 1, next);
+    return order_moments(self, USUAL_DRAWS, sites);
+}
+
 /* A site that computes no gradients at the end, or has restarted, would leave its loss out of the decision. */
 p2pi_sampling_order
 p2pi_sgd_finish_take(p2pi_sgd_finish *self, size_t sites, p2p_vec next)
 {
+    if (self->order.is_profile && !p2pi_profile_is_complete(self->setting.profile, (double)sites))
+        return end(self, next);
     if (self->order.is_profile)
-        return p2pi_profile_is_complete(self->setting.profile, (double)sites) ? take_profile(self, sites, next)
-                                                                              : end(self, next);
+        return self->way_back == RETURNING ? take_return(self, sites, next) : take_profile(self, sites, next);
     p2p_vec_copy(self->best, base_of(self));
     return sites > 0 && self->setting.moments->sums->sites == (double)sites ? take_moments(self, sites, next)
                                                                             : end(self, next);

@@ -40,13 +40,15 @@ typedef struct {
     double batch;
     double budget;       /* gradients at each site. The last step may exceed it */
     bool may_be_network; /* steps that lower neither its score nor much of its loss only overfit it, and are undone */
+    p2p_view warm_start; /* an initial point to which the first step may return; no data: there is none */
 } p2pi_finish_setting;
 
 typedef struct {
     bool has_tested; /* all sites have drawn gradients, and these had noise */
     bool is_untrained;
-    bool is_blind;   /* the entries are so correlated that their variances alone can neither solve nor test them */
-    bool is_trusted; /* the test has passed, or the steps have removed most of its score */
+    bool is_blind;    /* the entries are so correlated that their variances alone can neither solve nor test them */
+    bool is_trusted;  /* the test has passed, or the steps have removed most of its score */
+    double last_gain; /* the fall of the loss in the latest step */
 } p2pi_finish_outcome;
 
 /** Borrows the parts of the setting. Allocates from the arena, or returns NULL. */
@@ -58,6 +60,8 @@ p2pi_sgd_finish *p2pi_sgd_finish_new(p2pi_arena *arena, p2pi_finish_setting sett
 p2pi_sampling_order p2pi_sgd_finish_begin(p2pi_sgd_finish *self, size_t sites, p2p_vec x);
 /** Take the sums of the last order from so many sites. Returns the next one, and gets its point or else the result. */
 p2pi_sampling_order p2pi_sgd_finish_take(p2pi_sgd_finish *self, size_t sites, p2p_vec next);
+/** Reject the steps after the last order. x gets the model at which they began. */
+void p2pi_sgd_finish_undo(p2pi_sgd_finish *self, p2p_vec x);
 p2pi_finish_outcome p2pi_sgd_finish_outcome(const p2pi_sgd_finish *self);
 
 #endif

@@ -100,9 +100,10 @@ static detail_parts
 parts_of(const p2pi_judge *self, const p2pi_terms_layout *layout)
 {
     const size_t blocks = has_blocks(self, layout) ? p2pi_residual_blocks(self->problem) : 0;
+    const bool has_gradient = self->finish != NULL && layout->is_auxiliary && layout->sampling.draws == 0;
     detail_parts at = { .gradient = self->local.prices.dim * sizeof *self->local.budgets };
 
-    at.trend = at.gradient + (self->finish != NULL && layout->is_auxiliary ? p2pi_judge_vector_bytes(self) : 0);
+    at.trend = at.gradient + (has_gradient ? p2pi_judge_vector_bytes(self) : 0);
     at.samples = at.trend + (layout->has_trend ? p2pi_trend_bytes(self->dim) : 0);
     at.blocks = at.samples + samples_of(self, layout->sampling).dim * sizeof(double);
     at.curvature = at.blocks + blocks * sizeof(p2pi_block_sums);
