@@ -1,6 +1,7 @@
 /* Requests the gradients of a trip, and turns them into its terms (local_terms.h). */
 #include "core/lbfgs/local_terms.h"
 
+#include "core/base/numeric/fused.h"
 #include "core/problem/limits.h"
 
 #include <math.h>
@@ -152,8 +153,7 @@ sketch_hessian(p2pi_local_terms *self)
     do {
         find_direction(self);
         p2p_map(P2P_MAP_PRODUCT, self->move, (p2p_operands){ .x = p2p_view_of(t) });
-        for (size_t k = 0; k < t.dim; k++)
-            p2pi_doubles_of(self->change)[k] = p2pi_inner(p2pi_nth(self->hessian, k), self->move);
+        p2pi_column_products(self->hessian, t.dim, self->move, self->change.data);
         p2p_map(P2P_MAP_PRODUCT, self->change, (p2p_operands){ .x = p2p_view_of(t) });
     } while (p2pi_nystrom_take(&self->nystrom, self->change));
     p2pi_sketch_add(&self->sums->sketch, &self->sketch);

@@ -2,12 +2,13 @@
 #include "core/lbfgs/sketched_inverse.h"
 
 #include "core/base/numeric/clones.h"
-#include "core/base/numeric/inline_math.h"
+#include "core/base/numeric/fused.h"
 #include "core/base/numeric/ordering.h"
 #include "core/base/numeric/sum.h"
 
 #include <math.h>
 #include <p2popt/unstable/kernels.h>
+#include <sys/param.h>
 
 /* One pair raises an entry of the diagonal by at most this factor, because it has seen only one direction. */
 enum { GROWTH_MAX = 10 };
@@ -27,6 +28,8 @@ static const double LEVEL_SHARE_MIN = 1e-12;
 static const double LEVEL_MIN = 1e-100;
 /* The trace is a difference too. Below this share of 1 / c, it may be only rounding errors. */
 static const double TRACE_SHARE_MIN = 1e-6;
+/* In `sources`, a position without an entry. */
+static const size_t GAP = SIZE_MAX;
 
 void
 p2pi_inverse_init(p2pi_sketched_inverse *self, const double *scales, size_t columns, p2pi_lbfgs_memory *memory)
@@ -38,6 +41,7 @@ p2pi_inverse_init(p2pi_sketched_inverse *self, const double *scales, size_t colu
     self->columns = p2pi_lbfgs_vectors(memory, "inverse.columns", columns);
     self->factors = p2pi_lbfgs_vectors(memory, "inverse.factors", columns);
     self->work = p2pi_lbfgs_vectors(memory, NULL, 1);
+    self->sources = p2pi_lbfgs_bytes(memory, NULL, memory->dim * sizeof *self->sources);
     for (size_t k = 0; !memory->has_failed && k < memory->dim; k++)
         p2pi_doubles_of(self->diagonal)[k] = scales != NULL ? scales[k] * scales[k] : 1;
 }
@@ -113,28 +117,88 @@ p2pi_inverse_step_norm(const p2pi_sketched_inverse *self, p2p_vec s)
     return scaled_length(self, s, P2P_MAP_QUOTIENT);
 }
 
-/* out = (I / c - W W') v, with the first `count` columns of W. */
+/* out = (I / c - W W') v, with the first `count` columns of W, which have the length of v. */
 static void
 invert(const p2pi_sketched_inverse *self, size_t count, p2p_vec v, p2p_vec out)
 {
+    enum { GROUP = 4 }; /* columns that are used twice while they are in the cache */
+
     p2pi_assign(out, v);
     p2p_vec_scale(out, 1 / self->head->level);
-    for (size_t j = 0; j < count; j++)
-        p2pi_add(out, -p2pi_inner(p2pi_nth(self->factors, j), v), p2pi_nth(self->factors, j));
+    for (size_t j = 0; j < count; j += GROUP) {
+        const p2p_vec group = p2pi_nth(vec(v.dim, self->factors.data), j);
+        const size_t size = MIN(GROUP, count - j);
+        double products[GROUP] = { 0 };
+
+        p2pi_column_products(group, size, v, products);
+        for (size_t i = 0; i < GROUP; i++)
+            products[i] = -products[i];
+        p2pi_add_columns(out, products, group, size);
+    }
 }
 
-/* Each column of V is one Sherman-Morrison update. */
+/*
+ * Choose the positions of the free entries in a shorter vector, and return its length. Each entry keeps its accumulator
+ * of sum.h and its turn there, so products do not depend on the packing. Unused positions have the source GAP.
+ */
+static size_t
+pack_free_entries(p2pi_sketched_inverse *self)
+{
+    const double *is_free = self->is_free.data;
+    size_t used[P2PI_SUM_LANES] = { 0 }, length = 0;
+
+    for (size_t k = 0; k < self->is_free.dim; k++) {
+        const size_t lane = k % P2PI_SUM_LANES;
+
+        self->sources[k] = GAP;
+        if (is_free[k] == 0)
+            continue;
+        const size_t position = P2PI_SUM_LANES * used[lane]++ + lane;
+
+        self->sources[position] = k;
+        length = MAX(length, position + 1);
+    }
+    return length;
+}
+
+/* The last column comes first, because each one grows into the place of later ones. */
+static void
+unpack_factors(p2pi_sketched_inverse *self, size_t length)
+{
+    double *packed = self->work.data;
+
+    for (size_t j = self->head->columns; j-- > 0;) {
+        const p2p_vec w = p2pi_nth(self->factors, j);
+
+        p2pi_assign(vec(length, packed), p2pi_nth(vec(length, self->factors.data), j));
+        p2p_vec_zero(w);
+        for (size_t i = 0; i < length; i++)
+            if (self->sources[i] != GAP)
+                p2pi_doubles_of(w)[self->sources[i]] = packed[i];
+    }
+}
+
+/*
+ * Each column of V is one Sherman-Morrison update. A lasso repeats this in most trips, but has few free entries, so the
+ * others are left out.
+ */
 void
 p2pi_inverse_factorise(p2pi_sketched_inverse *self)
 {
-    for (size_t j = 0; j < self->head->columns; j++) {
-        const p2p_vec w = p2pi_nth(self->factors, j);
+    if (self->head->columns == 0)
+        return;
+    const p2p_vec u = vec(pack_free_entries(self), self->work.data);
 
-        p2pi_assign(self->work, p2pi_nth(self->columns, j));
-        multiply(self->work, self->is_free);
-        invert(self, j, self->work, w);
-        p2p_vec_scale(w, 1 / sqrt(1 + fabs(p2pi_inner(w, self->work))));
+    for (size_t j = 0; j < self->head->columns; j++) {
+        const p2p_vec w = p2pi_nth(vec(u.dim, self->factors.data), j);
+        const double *column = p2pi_nth(self->columns, j).data;
+
+        for (size_t i = 0; i < u.dim; i++)
+            p2pi_doubles_of(u)[i] = self->sources[i] != GAP ? column[self->sources[i]] : 0;
+        invert(self, j, u, w);
+        p2p_vec_scale(w, 1 / sqrt(1 + fabs(p2pi_inner(w, u))));
     }
+    unpack_factors(self, u.dim);
 }
 
 void
@@ -209,8 +273,8 @@ p2pi_inverse_take_sketch(p2pi_sketched_inverse *self, const p2pi_hessian_sketch 
  * The diagonal of the BFGS update, rescaled to fit the pair. Source: Gilbert, Lemarechal, "Some numerical experiments
  * with variable-storage quasi-Newton algorithms", Math. Program. 45, 1989.
  */
-void
-p2pi_inverse_take_pair(p2pi_sketched_inverse *self, p2p_vec s, p2p_vec y, double sy)
+P2PI_CLONES static void
+learn_diagonal(p2pi_sketched_inverse *self, p2p_vec s, p2p_vec y, double sy)
 {
     const double *step = s.data, *change = y.data, *is_free = self->is_free.data;
     double *d = self->diagonal.data, *squares = self->work.data, ydy = 0, sbs = 0, after = 0;
@@ -223,13 +287,20 @@ p2pi_inverse_take_pair(p2pi_sketched_inverse *self, p2p_vec s, p2p_vec y, double
     if (!isnormal(ydy * sbs))
         return;
     for (size_t k = 0; k < s.dim; k++) {
-        const double b = ydy / d[k];
+        const double b = ydy / d[k], least = b / GROWTH_MAX;
+        const double next = b + squares[k] - b * step[k] * b * step[k] / sy / (ydy * sbs);
 
-        d[k] = 1 / p2pi_fmax(b + squares[k] - b * step[k] * b * step[k] / sy / (ydy * sbs), b / GROWTH_MAX);
+        d[k] = 1 / MAX(next, least);
         after += squares[k] * d[k];
     }
     if (isnormal(after))
         p2p_vec_scale(self->diagonal, 1 / after);
+}
+
+void
+p2pi_inverse_take_pair(p2pi_sketched_inverse *self, p2p_vec s, p2p_vec y, double sy)
+{
+    learn_diagonal(self, s, y, sy);
 }
 
 /* Turn the curvatures into a diagonal, with 0 where there is none. Returns the median of the others, or 0. */

@@ -24,6 +24,7 @@ typedef struct {
     p2p_vec is_free;          /* 0 or 1. The owner sets it, and then calls p2pi_inverse_factorise */
     p2p_vec columns, factors; /* V, and W with (V V' + c I)^-1 = I / c - W W' */
     p2p_vec work;
+    size_t *sources; /* scratch: the entry at each position of a packed vector */
 } p2pi_sketched_inverse;
 
 /** `scales` are the first t, or NULL for 1. */

@@ -1,6 +1,7 @@
 /* Encodes the sums of a trip, and decodes and validates those of other nodes (trip_message.h). */
 #include "core/lbfgs/trip_message.h"
 
+#include "core/base/numeric/clones.h"
 #include "core/lbfgs/diagonal_sketch.h"
 
 #include <float.h>
@@ -55,13 +56,14 @@ p2pi_trip_code_digest(const p2pi_trip_code *self, p2pi_trip_plan plan)
 /* ---- the innovation */
 
 /* out = reference + beta slope + q / t, with q in self->work. Senders and receivers share this arithmetic. */
-static void
+P2PI_CLONES static void
 move_reference(const p2pi_trip_code *self, p2p_vec reference, double beta, p2p_vec out)
 {
     const double *e = reference.data, *slope = self->model->slope.data;
     const double *q = self->work.data, *t = self->model->inverse.t.data;
     double *next = out.data;
 
+    P2PI_INDEPENDENT
     for (size_t k = 0; k < out.dim; k++)
         next[k] = e[k] + (beta * slope[k] + q[k] / t[k]);
 }

@@ -311,6 +311,43 @@ START_TEST(a_ramp_sum_weights_every_entry)
 }
 END_TEST
 
+/* Nodes with other compilers must get the same bits, so the fused kernels may not change the order of any sum. */
+START_TEST(column_kernels_round_as_single_products_and_updates)
+{
+    enum { COLUMNS = 7 };
+    const size_t dim = (size_t)_i;
+    const p2p_vec columns = vec(draw(xs, P2P_F64, COLUMNS * dim, 1).data, P2P_F64, dim);
+    const p2p_vec y = draw(ys, P2P_F64, dim, 2), z = draw(zs, P2P_F64, dim, 2);
+    double products[COLUMNS];
+
+    p2pi_column_products(columns, COLUMNS, y, products);
+    for (size_t j = 0; j < COLUMNS; j++) {
+        const p2p_view column = { xs + j * dim, dim, P2P_F64 };
+
+        ck_assert(products[j] == p2p_vec_dot(column, p2p_view_of(y)));
+        p2p_vec_axpy(z, products[j], column);
+    }
+    p2pi_add_columns(y, products, columns, COLUMNS);
+    ck_assert_mem_eq(ys, zs, dim * sizeof *ys);
+}
+END_TEST
+
+START_TEST(a_fused_update_rounds_as_its_parts_and_obeys_its_mask)
+{
+    const size_t dim = dims[_i / 2];
+    const p2p_vec x = draw(xs, P2P_F64, dim, 1), y = draw(ys, P2P_F64, dim, 2), z = draw(zs, P2P_F64, dim, 2);
+    double mask[MAX];
+
+    for (size_t i = 0; i < dim; i++) {
+        mask[i] = _i % 2 == 0 || i % 3 > 0;
+        zs[i] += mask[i] != 0 ? 0.3 * xs[i] : 0;
+    }
+    ck_assert(p2pi_add_and_multiply(y, 0.3, _i % 2 ? mask : NULL, x, x) ==
+              p2p_vec_dot(p2p_view_of(x), p2p_view_of(z)));
+    ck_assert_mem_eq(ys, zs, dim * sizeof *ys);
+}
+END_TEST
+
 static void
 assert_same(double a, double b)
 {
@@ -369,6 +406,8 @@ vector_suite(void)
     tcase_add_loop_test(tc, the_first_nonfinite_entry_is_found, 0, 8);
     tcase_add_loop_test(tc, formulas_have_their_values_and_need_their_operands, 0, 2 * (P2P_MAP_QUOTIENT + 1));
     tcase_add_loop_test(tc, a_ramp_sum_weights_every_entry, 0, 14);
+    tcase_add_loop_test(tc, column_kernels_round_as_single_products_and_updates, 1, 50);
+    tcase_add_loop_test(tc, a_fused_update_rounds_as_its_parts_and_obeys_its_mask, 0, 14);
     tcase_add_test(tc, inline_functions_agree_with_libm);
     tcase_add_test(tc, tabulated_scales_agree_with_libm);
     tcase_add_test(tc, types_convert);

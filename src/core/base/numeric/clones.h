@@ -19,6 +19,9 @@
 #define P2PI_CLONES
 #endif
 
+/** Four doubles at any address. gcc would keep a longer vector on the stack, if the processor has only AVX2. */
+typedef double p2pi_quad __attribute__((vector_size(4 * sizeof(double)), aligned(8), may_alias));
+
 /** Before a loop whose iterations are independent: its pointers are equal or do not overlap. */
 #ifdef __clang__
 #define P2PI_INDEPENDENT _Pragma("clang loop vectorize(assume_safety)")

@@ -8,9 +8,12 @@
 
 #include <stddef.h>
 
+enum { P2PI_SUM_LANES = 16 };
+
 static inline double
 p2pi_sum_fold(double *a)
 {
+#pragma GCC unroll 4 /* or the loop takes as long as a hundred terms */
     for (size_t half = 8; half > 0; half /= 2)
         for (size_t j = 0; j < half; j++)
             a[j] += a[j + half];

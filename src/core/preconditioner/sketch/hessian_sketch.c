@@ -6,6 +6,7 @@
 #include "core/preconditioner/sketch/hessian_sketch.h"
 
 #include "core/base/numeric/eigenvectors.h"
+#include "core/base/numeric/fused.h"
 #include "core/base/numeric/subvector.h"
 
 #include <math.h>
@@ -78,8 +79,7 @@ p2pi_sketch_combine(p2pi_hessian_sketch *self, size_t first, size_t n, size_t co
             const p2p_vec column = p2pi_subvector(p2pi_nth(self->columns, j), at, old.dim);
 
             p2p_vec_zero(column);
-            for (size_t i = 0; i < n; i++)
-                p2pi_add(column, self->vectors[j * n + i], p2pi_nth(old, i));
+            p2pi_add_columns(column, self->vectors + j * n, old, n);
         }
     }
     self->head->count = count;
@@ -91,10 +91,11 @@ p2pi_sketch_reduce(p2pi_hessian_sketch *self, size_t rank)
 {
     const size_t n = (size_t)self->head->count;
 
-    for (size_t i = 0; i < n; i++)
-        for (size_t j = 0; j <= i; j++)
-            self->matrix[i * n + j] = self->matrix[j * n + i] =
-                p2pi_inner(p2pi_nth(self->columns, i), p2pi_nth(self->columns, j));
+    for (size_t i = 0; i < n; i++) {
+        p2pi_column_products(self->columns, i + 1, p2pi_nth(self->columns, i), self->matrix + i * n);
+        for (size_t j = 0; j < i; j++)
+            self->matrix[j * n + i] = self->matrix[i * n + j];
+    }
     p2pi_sketch_decompose(self, n);
     p2pi_sketch_combine(self, 0, n, MIN(rank, n));
     return rank < n ? fmax(self->values[rank], 0) : 0;

@@ -10,6 +10,8 @@
  */
 #include "core/preconditioner/sketch/nystrom.h"
 
+#include "core/base/numeric/fused.h"
+
 #include <math.h>
 #include <p2popt/unstable/kernels.h>
 
@@ -190,9 +192,10 @@ project_hessian(const p2pi_nystrom *self)
     double *matrix = self->sketch->matrix, squares = 0;
 
     for (size_t i = 0; i < n; i++)
+        p2pi_column_products(direction(self, 0), n, product(self, i), matrix + i * n);
+    for (size_t i = 0; i < n; i++)
         for (size_t j = 0; j <= i; j++) {
-            const double upper = p2pi_inner(direction(self, j), product(self, i));
-            const double lower = p2pi_inner(direction(self, i), product(self, j));
+            const double upper = matrix[i * n + j], lower = matrix[j * n + i];
 
             matrix[i * n + j] = matrix[j * n + i] = (upper + lower) / 2;
             squares += (upper - lower) * (upper - lower);
