@@ -156,11 +156,11 @@ p2p_grid_encode(size_t n, double *x, double spacing, uint8_t *out)
     spacing = put_spacing(fmin(fmax(spacing, fmax(relative_spacing_min * largest, DBL_MIN)), spacing_max), out);
     begin_model(&model, length_of((uint64_t)rint(largest / spacing)) + 1);
     put_symbol(&e, model.count - 1, 1, LENGTHS);
+    for (size_t i = 0; i < n; i++) /* in the next loop, each mispredicted branch would wait for this division */
+        x[i] = rint(or_zero(x[i]) / spacing);
     for (size_t i = 0; i < n; i++) {
-        const double integer = rint(or_zero(x[i]) / spacing);
-
-        put_integer(&e, &model, integer);
-        x[i] = integer != 0 ? integer * spacing : 0;
+        put_integer(&e, &model, x[i]);
+        x[i] = x[i] * spacing + 0; /* turns -0 into the 0 of the decoder */
     }
     raise_low(&e, -e.low % (1u << 16)); /* two bytes select the interval, whatever follows them */
     *e.at++ = (uint8_t)(e.low >> 24);
@@ -185,17 +185,7 @@ take_byte(grid_decoder *d)
     d->is_invalid |= ++d->at > d->len + 2;
 }
 
-/* Returns a number below the total, which selects the next symbol. drop_symbol must follow. */
-static uint32_t
-peek_symbol(grid_decoder *d, uint32_t total)
-{
-    const uint32_t value = d->offset / (d->range /= total);
-
-    d->is_invalid |= value >= total;
-    return value < total ? value : 0;
-}
-
-/* Consumes the symbol found by peek_symbol(), which has already divided the range by the total frequency. */
+/* Consumes a symbol, after the range has been divided by the total frequency. */
 static void
 drop_symbol(grid_decoder *d, uint32_t below, uint32_t frequency)
 {
@@ -207,25 +197,30 @@ drop_symbol(grid_decoder *d, uint32_t below, uint32_t frequency)
 static uint32_t
 take_uniform(grid_decoder *d, uint32_t total)
 {
-    const uint32_t value = peek_symbol(d, total);
+    const uint32_t quotient = d->offset / (d->range /= total), value = quotient < total ? quotient : 0;
 
+    d->is_invalid |= quotient >= total;
     drop_symbol(d, value, 1);
     return value;
 }
 
 /*
  * Decodes a bit length and then that many bits: the sign in the lowest, and above it the magnitude without its
- * leading one.
+ * leading one. The search multiplies by the unit, because dividing the offset would delay every branch.
  */
 static double
 take_integer(grid_decoder *d, length_model *model)
 {
-    const uint32_t value = peek_symbol(d, model->total);
+    const uint32_t unit = d->range /= model->total;
     uint32_t length = 0, below = 0;
     uint64_t bits = 0;
     double magnitude;
 
-    while (below + model->of[length] <= value)
+    if (d->offset >= unit * model->total) {
+        d->is_invalid = true;
+        return 0;
+    }
+    while ((below + model->of[length]) * unit <= d->offset)
         below += model->of[length++];
     drop_symbol(d, below, model->of[length]);
     count_length(model, length);
