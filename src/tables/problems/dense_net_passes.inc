@@ -120,8 +120,11 @@ FN(through)(const p2pi_net *net, size_t n, const REAL *restrict back, REAL *rest
         for (size_t i = 0; i < n; i++)
             a[i] = back[i] * (1 - a[i] * a[i]);
     else
-        for (size_t i = 0; i < n; i++)
-            a[i] = a[i] > 0 ? back[i] : 0;
+        for (size_t i = 0; i < n; i++) {
+            const REAL slope = back[i]; /* a conditional load would need a branch, which fails half the time */
+
+            a[i] = a[i] > 0 ? slope : 0;
+        }
 }
 
 /* g += what a block adds; the slopes of the last layer are in a[count]. x and g are behind their ends. */
