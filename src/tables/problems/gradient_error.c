@@ -5,7 +5,7 @@
  */
 #include "tables/problems/gradient_error.h"
 
-#include "core/base/numeric/sum.h"
+#include "core/base/numeric/fused.h"
 #include "tables/problems/built_in.h"
 
 #include <math.h>
@@ -27,7 +27,7 @@ p2pi_score_error(const p2pi_rows *a, size_t row, const double *w, double constan
     double terms = 0;
 
     if (a->columns == NULL)
-        P2PI_SUM(terms, count, i, fabs(a->values[begin + i] * w[i]));
+        terms = p2pi_absolute_products(count, a->values + begin, w);
     for (size_t i = begin; a->columns != NULL && i < begin + count; i++)
         terms += fabs(a->values[i] * w[a->columns[i]]);
     return UNIT_ROUNDOFF * ((double)roundings * terms + FINAL_ROUNDINGS * (terms + constants));
