@@ -43,6 +43,11 @@ script() {
         prints "^2 of 2 solved" env P2POPT_LIBRARY=.libs/libp2popt.so PYTHONPATH="$SRCDIR/python:python" \
             "$PYTHON" -B "$bench/problems/public_vis.py" . josephy td-grid
         ;;
+    feature_speed)
+        prints "AdamW alone . $number" env SCALES=0.02 REPEATS=1 P2POPT_LIBRARY="$BUILDDIR/.libs/libp2popt.so" \
+            PYTHONPATH="$SRCDIR/python:$BUILDDIR/python:$SRCDIR/python/tests" \
+            "$PYTHON" -B "$bench/kernels/feature_speed.py" "$BUILDDIR"
+        ;;
     fit_speed)
         prints "softmax.( . $number){5}" env P2POPT_LIBRARY=.libs/libp2popt.so PYTHONPATH="$SRCDIR/python:python" \
             "$PYTHON" -B "$bench/kernels/fit_speed.py" "$P2POPT" 200x3
@@ -72,7 +77,7 @@ script() {
 }
 
 parts=$(sed -n "s/^\(usual\|others\)='\(.*\)'\$/\2/p" "$bench/harness/run-bench.sh")
-scripts='battery fit_speed footprint loop_gain nist plan-on-a-link predict_speed public_vis read_speed regressions site_units sparse train-digits wan'
+scripts='battery feature_speed fit_speed footprint loop_gain nist plan-on-a-link predict_speed public_vis read_speed regressions site_units sparse train-digits wan'
 [ $# -gt 0 ] || set -- $parts $scripts
 for name; do
     case $name in
