@@ -123,7 +123,7 @@ def test_a_node_whose_entries_and_multipliers_tend_to_0_ends():
     assert results[0].end == "tolerance" and abs(results[2].x[0]) < 1e-6
 
 
-@pytest.mark.parametrize("ratio", [1e2, 1e6])
+@pytest.mark.parametrize("ratio", [1e2, 1e6, 1e12, 1e-12, 1e20])
 def test_a_large_entry_does_not_hide_the_error_of_a_small_one(ratio):
     size = np.array([ratio, 1])
     with warnings.catch_warnings():
@@ -131,6 +131,20 @@ def test_a_large_entry_does_not_hide_the_error_of_a_small_one(ratio):
         nodes = [follower(rank, wish, size) for rank, wish in enumerate((1, 2, 6))]
         results = solve_coupled(nodes, topology="path", rounds=1000, tolerance=1e-6)
     assert results[0].end != "tolerance" or np.allclose([r.x / size for r in results], 3, rtol=1e-3)
+
+
+@pytest.mark.parametrize("curvature", [0, 1])
+def test_a_slope_of_rounding_errors_is_no_unit(curvature):
+    """The second entry lies between -1 and 1, and its cost has the slope 0 except for rounding."""
+
+    def node(rank, wish):
+        def solve(w, t):
+            return np.clip((w * t + [wish, 0.1 + 0.2 - 0.3]) / (w + [1, curvature]), [-9, -1], [9, 1])
+
+        return CoupledProblem(2, solve, shared=2, copies=[(k, rank - 1, k) for k in range(2) if rank > 0])
+
+    results = solve_coupled([node(rank, wish) for rank, wish in enumerate((1, 2, 6))], topology="path", rounds=1000)
+    assert results[0].end == "tolerance" and results[0].x == pytest.approx([3, 0], abs=1e-4)
 
 
 @pytest.mark.parametrize("length, money", UNITS[3:])

@@ -57,6 +57,7 @@ typedef struct {
     bool has_begun;
     entry_block prices, shared;
     double own_length; /* of the shared entries of this node, which may be much smaller than those of others */
+    double *floors;    /* for each shared entry with far larger units: its negligible multiplier. Else 0 */
     p2pi_admm_edge *edges;
     size_t degree;
     /* the couplings of the prices within this node */
@@ -346,7 +347,7 @@ residual_of(const admm *s, const p2p_method_context *m, const p2pi_admm_edge *e)
     if (s->own_length > 0)
         scale.least = negligible_share * p2pi_admm_least_length(s->own_length, s->shared.length);
     return p2pi_couplings_residual(e->copies, v + s->shared.offset, entries(s->multipliers) + s->shared.offset,
-                                   &scale);
+                                   s->floors, &scale);
 }
 
 /* Returns true if the neighbours' claims have changed the units. */
@@ -557,11 +558,13 @@ static p2p_status
 make_vectors(admm *s, p2p_method_context *m)
 {
     const size_t budgets = s->f->budgets, search = P2PI_ADMM_SEARCH_WORK * s->f->dim;
+    const size_t count = search + s->f->shared_count + 2 * budgets + p2pi_admm_claims_size(budgets);
 
-    s->search = p2p_method_alloc(m, (search + 2 * budgets + p2pi_admm_claims_size(budgets)) * sizeof *s->search);
+    s->search = p2p_method_alloc(m, count * sizeof *s->search);
     if (s->search == NULL)
         return P2P_ENOMEM;
-    s->estimates = s->search + search;
+    s->floors = s->search + search;
+    s->estimates = s->floors + s->f->shared_count;
     s->units.of = s->estimates + budgets;
     s->units.own = (p2pi_admm_claims *)(s->units.of + budgets);
     P2P_TRY(p2p_state_vector(m, NULL, P2P_STATE_SCRATCH, s->f->dim, &s->w));
@@ -615,6 +618,9 @@ initial(void *self, p2p_method_context *m)
     s->shared.length =
         p2pi_admm_find_length(m->problem, f->budgets, f->shared_count, weight_of(s, &s->shared), NULL, s->search);
     s->own_length = s->shared.length;
+    p2pi_admm_find_faint_slopes(m->problem, weight_of(s, &s->shared), p2p_is_auto(s->penalty), s->floors, s->search);
+    for (size_t k = 0; k < f->shared_count; k++)
+        s->floors[k] *= negligible_share;
 }
 
 static const p2p_stage stages[] = { { .send = send, .receive = receive } };

@@ -363,6 +363,41 @@ p2pi_admm_find_length(p2p_problem *problem, size_t first, size_t count, double w
     return without_base_load(fresh, w, fmin(share, p2pi_admm_least_length(length, share)));
 }
 
+/*
+ * p2pi_admm_find_length takes such an entry for a zero with errors. Unlike those, it moves in proportion to 1 / w, and
+ * it moves far enough to change the cost, which a slope that is itself a rounding error does not.
+ * Tests: test_a_large_entry_does_not_hide_the_error_of_a_small_one, test_a_slope_of_rounding_errors_is_no_unit.
+ */
+void
+p2pi_admm_find_faint_slopes(p2p_problem *problem, double w, bool may_search, double *slopes, double *work)
+{
+    const p2p_coupled_definition *f = p2p_local_table(problem);
+    weight_search s = begin_search(problem, f->budgets, f->shared_count, work);
+    double *first = work + 4 * f->dim, *second = first + f->dim;
+    bool has_faint = false;
+
+    memset(slopes, 0, s.count * sizeof *slopes);
+    if (s.count < 2 || isnan(move_to(&s, w)))
+        return;
+    const double largest = p2p_vec_norminf(block_of(&s, s.last));
+
+    for (size_t k = 0; k < s.count; k++) {
+        first[k] = fabs(s.last[s.first + k]);
+        has_faint |= first[k] > 0 && first[k] < zero_share * largest;
+    }
+    if (!has_faint || isnan(move_to(&s, w / 10)))
+        return;
+    memcpy(second, s.last + s.first, s.count * sizeof *second);
+    const bool knows_range = may_search && !isnan(move_to(&s, w * pow(10, -2 * DECADES)));
+
+    for (size_t k = 0; k < s.count; k++) {
+        const bool matters = !knows_range || first[k] * fabs(s.last[s.first + k]) >= zero_share * largest * largest;
+
+        if (first[k] < zero_share * largest && is_tenfold(first[k], fabs(second[k])) && matters)
+            slopes[k] = w * first[k];
+    }
+}
+
 double
 p2pi_admm_price_penalty(double w)
 {

@@ -36,6 +36,13 @@ double p2pi_admm_agreed_weight(const p2pi_admm_weight *maxima);
 double p2pi_admm_find_length(p2p_problem *problem, size_t first, size_t count, double w, const double *units,
                              double *work);
 double p2pi_admm_least_length(double a, double b);
+/**
+ * Find the shared entries whose units are so much larger than those of the others that they hardly move at the weight
+ * w. Sets `slopes` to the slope of the cost along each such entry, and to 0 for the other shared entries.
+ *
+ * @param may_search the solver accepts extreme weights.
+ */
+void p2pi_admm_find_faint_slopes(p2p_problem *problem, double w, bool may_search, double *slopes, double *work);
 
 /** Converts a weight to a price penalty, or back. w is 1 / (sum of penalties), and a price has about three. */
 double p2pi_admm_price_penalty(double w);

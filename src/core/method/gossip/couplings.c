@@ -83,7 +83,7 @@ p2pi_least_multiplier(const p2pi_block_scale *scale)
  */
 double
 p2pi_couplings_residual(const p2pi_couplings *self, const double *own, const double *multipliers,
-                        const p2pi_block_scale *scale)
+                        const double *floors, const p2pi_block_scale *scale)
 {
     double largest = 0;
 
@@ -91,7 +91,8 @@ p2pi_couplings_residual(const p2pi_couplings *self, const double *own, const dou
         if (c->used) {
             const size_t k = (size_t)c->own;
             const double value = fmax(fabs(c->z), scale->least);
-            const double multiplier = fmax(fabs(multipliers[k]), p2pi_least_multiplier(scale));
+            const double least = fmin(floors[k] > 0 ? floors[k] : INFINITY, p2pi_least_multiplier(scale));
+            const double multiplier = fmax(fabs(multipliers[k]), least);
 
             largest = fmax(largest, fabs(own[k] - c->z) / fmin(value, multiplier / self->rho));
         }

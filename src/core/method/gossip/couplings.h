@@ -47,10 +47,11 @@ void p2pi_couplings_add(const p2pi_couplings *self, double *weights, double *sum
 void p2pi_couplings_add_multipliers(const p2pi_couplings *self, double *sums);
 /**
  * For copies: returns the largest primal or dual residual of the entries `own` of this end, each relative to its own
- * value or to its multiplier, the sum of its u.
+ * value or to its multiplier, the sum of its u. A positive number in `floors` lowers the negligible
+ * multiplier of that entry.
  */
 double p2pi_couplings_residual(const p2pi_couplings *self, const double *own, const double *multipliers,
-                               const p2pi_block_scale *scale);
+                               const double *floors, const p2pi_block_scale *scale);
 /** Update z and u from the entries of both ends. */
 void p2pi_couplings_update(p2pi_couplings *self, const double *own, const double *other, double damping);
 /** Call after each update, to adapt rho if that is due. */
