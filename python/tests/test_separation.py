@@ -127,6 +127,14 @@ def test_a_level_without_any_count_has_no_rate_ratio(run):
     assert_reported(run(t, "--problem poisson"), ["type=c"])
 
 
+@pytest.mark.parametrize("run", [run_here, run_at_sites])
+@pytest.mark.parametrize("name", ["level", "reference", "complete", "both"])
+def test_non_negative_coefficients_can_still_tend_to_infinity(name, run):
+    """The bounds prevent the separation of the reference level, and they keep collinear terms from being merged."""
+    results = run(table_of(name), "--problem logistic --method acold:prox=orthant")
+    assert_reported(results, TABLES[name][1] if name != "reference" else [])
+
+
 def test_a_loose_tolerance_does_not_hide_a_separation():
     assert_reported(run_here(table_of("level"), "--method acold --tolerance 1e-3"), ["type=c"])
 

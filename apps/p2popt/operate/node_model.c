@@ -6,6 +6,7 @@
 #include "run/slow_run.h"
 
 #include <math.h>
+#include <p2popt/internal/statistics.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -32,9 +33,10 @@ open_solved(solved *out, const node_outcome *o)
         return p2p_fail(P2P_ENOMEM, "no memory for the solution");
     p2p_vec_convert((p2p_vec){ out->x, x.dim, P2P_F64 }, x);
     out->hessian = p2p_node_hessian(o->node);
-    return p2p_problem_new_builtin(&out->problem, p2p_swarm_get(o->swarm, "problem"), p2p_node_data(o->node), P2P_F64,
-                                   o->last->rank, p2p_swarm_size(o->swarm),
-                                   strtoull(p2p_swarm_get(o->swarm, "seed"), NULL, 10));
+    P2P_TRY(p2p_problem_new_builtin(&out->problem, p2p_swarm_get(o->swarm, "problem"), p2p_node_data(o->node),
+                                    P2P_F64, o->last->rank, p2p_swarm_size(o->swarm),
+                                    strtoull(p2p_swarm_get(o->swarm, "seed"), NULL, 10)));
+    return p2p_problem_bound_coefficients(out->problem, o->swarm);
 }
 
 static void

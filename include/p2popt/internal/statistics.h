@@ -18,6 +18,8 @@ extern "C" {
  * Return 1 for an unpenalised double-precision regression that has a coefficient table (see p2p_model_statistics).
  */
 P2P_API int p2p_problem_is_plain_fit(const p2p_problem *problem);
+/** Give a built-in problem the bounds that the swarm's method sets on its coefficients, as a node does. */
+P2P_API p2p_status p2p_problem_bound_coefficients(p2p_problem *problem, const p2p_swarm *swarm);
 
 /** What is known about a fit. Each member may be NULL. */
 typedef struct {

@@ -4,8 +4,11 @@
 #include "tables/problems/coefficient_bounds.h"
 
 #include "core/base/fail.h"
+#include "core/base/host.h"
 #include "core/problem/evaluation.h"
 
+#include <p2popt/internal/statistics.h>
+#include <p2popt/internal/swarm_details.h>
 #include <stdlib.h>
 
 /* The model reports x_k / spread. Intercepts are free, and so are reference levels, whose coefficient is always 0. */
@@ -99,4 +102,12 @@ p2pi_coefficient_bounds_set(p2p_problem *self, const p2p_spec *method)
                     "prox=%s would constrain the weights of the scaled columns, not those that the model reports: "
                     "expected %sunscaled data, as in csv:scale=none:FILE",
                     set.s, is_linear ? "box, orthant, or " : "");
+}
+
+p2p_status
+p2p_problem_bound_coefficients(p2p_problem *problem, const p2p_swarm *swarm)
+{
+    if (problem == NULL || swarm == NULL)
+        return p2pi_fail_null(__func__);
+    return p2pi_coefficient_bounds_set(problem, p2p_swarm_spec(swarm, "method"));
 }

@@ -231,12 +231,18 @@ p2pi_problem_is_reference(const p2p_problem *self, size_t entry)
     return false;
 }
 
-/* "Plain" means a linear, logistic or Poisson regression without a penalty or constraints. */
 bool
-p2pi_problem_is_plain(const p2p_problem *self)
+p2pi_problem_is_unpenalised(const p2p_problem *self)
 {
     const p2pi_regression *facts = p2pi_regression_of(self);
 
     return facts->family != P2PI_NO_REGRESSION && facts->family != P2PI_SOFTMAX && facts->lambda == 0 &&
-           !(self->flags & P2P_PROBLEM_PROX);
+           !self->has_penalty;
+}
+
+/* "Plain" means a linear, logistic or Poisson regression without a penalty or constraints. */
+bool
+p2pi_problem_is_plain(const p2p_problem *self)
+{
+    return p2pi_problem_is_unpenalised(self) && !(self->flags & P2P_PROBLEM_PROX);
 }

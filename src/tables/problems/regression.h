@@ -37,7 +37,9 @@ const p2pi_regression *p2pi_regression_of(const p2p_problem *self);
 /** Returns true if this entry of x belongs to a reference level. */
 bool p2pi_problem_is_reference(const p2p_problem *self, size_t entry);
 
-/** Returns true for a regression with one score and without any penalty. */
+/** Returns true for a regression with one score and without any penalty or bounds. */
 bool p2pi_problem_is_plain(const p2p_problem *self);
+/** The same, except that the coefficients may have bounds. */
+bool p2pi_problem_is_unpenalised(const p2p_problem *self);
 
 #endif

@@ -134,7 +134,10 @@ p2p_status
 p2pi_dependent_terms_remove(const p2p_problem *problem, const p2p_training *training, const double *x,
                             double *reduced, p2pi_missing_terms missing)
 {
-    /* A certified bound shows that the optimum is unique, and would not hold at another point. */
+    /*
+     * A certified bound shows that the optimum is unique, and would not hold at another point. Merging coefficients
+     * could also violate their bounds.
+     */
     const bool may_depend = p2pi_problem_is_plain(problem) && !(training->bound > 0);
     double *mean =
         may_depend && training->objective != NULL ? p2pi_pooled_hessian(training->objective, reduced) : NULL;

@@ -44,7 +44,7 @@ p2pi_problem_can_separate(const p2p_problem *problem)
     if (problem->has_penalty)
         return false;
     for (size_t k = 0; problem->domain.upper != NULL && k < problem->dim; k++)
-        if (isfinite(problem->domain.upper[k])) /* a box, unlike the orthant, keeps all coefficients finite */
+        if (isfinite(problem->domain.upper[k] - problem->domain.lower[k])) /* a box keeps all coefficients finite */
             return false;
     return family == P2PI_LOGISTIC || family == P2PI_POISSON || family == P2PI_SOFTMAX;
 }
@@ -188,7 +188,7 @@ moves_intercept(const separation_search *s, double largest)
 static void
 mark_direction(const separation_search *s, double largest)
 {
-    const size_t intercept = p2pi_problem_is_plain(s->problem) ? s->problem->data->rows.cols : SIZE_MAX;
+    const size_t intercept = p2pi_problem_is_unpenalised(s->problem) ? s->problem->data->rows.cols : SIZE_MAX;
 
     for (size_t k = 0; k < s->problem->dim; k++)
         s->is_separated[k] |= k == intercept ? moves_intercept(s, largest) : s->direction[k] != 0;
@@ -196,16 +196,30 @@ mark_direction(const separation_search *s, double largest)
 
 /* ---- the search */
 
-/* Returns the squared pivot that the term would have without separation, or NaN if it is known to be collinear. */
+static bool
+is_at_bound(const separation_search *s, size_t entry)
+{
+    const p2pi_domain *domain = &s->problem->domain;
+
+    return domain->lower != NULL && (s->x[entry] <= domain->lower[entry] || s->x[entry] >= domain->upper[entry]);
+}
+
+/*
+ * Returns the squared pivot that the term would have without separation, or NaN if it is known to be collinear. A term
+ * that stays at its bound has no part in a separation either, so only the regression on the other terms is tested.
+ */
 static double
 usual_pivot(const separation_search *s, size_t term)
 {
+    const size_t entry = p2pi_term_entry(s->problem, term);
+    const bool is_held = is_at_bound(s, entry);
+
     if (s->constant.hessian == NULL)
-        return unit_of(s) * pow(column_at(s->problem, p2pi_term_entry(s->problem, term)).spread, 2);
+        return is_held ? NAN : unit_of(s) * pow(column_at(s->problem, entry).spread, 2);
     const double least = P2PI_DEPENDENCE * p2pi_term_curvature(&s->constant, term);
     const double pivot = p2pi_term_add(&s->constant, term, least);
 
-    if (pivot > least)
+    if (pivot > least && !is_held)
         return pivot;
     p2pi_term_drop(&s->constant, term);
     return NAN;
@@ -297,22 +311,23 @@ search_with_hessian(const p2p_problem *problem, const p2p_training *training, co
             is_separated[k] = !p2pi_problem_is_reference(problem, k);
         return true;
     }
-    if (training->hessian == NULL || !p2pi_problem_is_plain(problem))
+    if (training->hessian == NULL || !p2pi_problem_is_unpenalised(problem))
         return false;
     return search((separation_search){
         .problem = problem, .x = x, .fit.hessian = training->hessian, .is_separated = is_separated });
 }
 
-/* A certified bound shows that the optimum exists. */
+/*
+ * A certified bound shows that the optimum exists. With bounds on the coefficients, the solver takes gradient steps
+ * instead of Newton steps. They hardly widen the margins, so finding no term then proves nothing.
+ */
 bool
 p2pi_separated_terms_find(const p2p_problem *problem, const p2p_training *training, const double *x,
                           bool *is_separated)
 {
     if (!p2pi_problem_can_separate(problem) || training->bound > 0)
         return true;
-    if (problem->flags & P2P_PROBLEM_PROX)
-        return false;
     if (training->objective != NULL && search_with_all_rows(problem, training->objective, x, is_separated))
-        return true;
+        return problem->domain.lower == NULL || memchr(is_separated, true, problem->dim) != NULL;
     return search_with_hessian(problem, training, x, is_separated);
 }

@@ -23,8 +23,8 @@
 bool p2pi_problem_can_separate(const p2p_problem *problem);
 
 /**
- * Set the flag of each entry of x that has no estimate. Returns false if the test is not possible, as with bounds, too
- * many terms or too little memory. Without a coefficient table, only the presence of some flag has a meaning.
+ * Set the flag of each entry of x that has no estimate. Returns false if the test is not possible, as with too many
+ * terms or too little memory. Without a coefficient table, only the presence of some flag has a meaning.
  *
  * @param training     has the objective of all sites, or their Hessian at x.
  * @param is_separated zeroed by the caller.
