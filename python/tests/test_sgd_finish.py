@@ -218,6 +218,16 @@ def test_a_batch_of_one_row_ends_near_the_minimum():
     assert result.verdict.success and error < 0.03
 
 
+def test_separable_classes_are_not_overfitted():
+    rng = np.random.default_rng(0)
+    X = rng.normal(size=(2400, 20))
+    y = 1.0 * (X @ rng.normal(size=20) > 0)
+    result, plain = (p2popt.fit(X[:400], y[:400], nodes=NODES, batch=BATCH, tolerance=t) for t in (None, 0))
+    losses = [np.logaddexp(0, (1 - 2 * y) * (X @ r.x[:-1] + r.x[-1]))[400:].mean() for r in (result, plain)]
+    assert result.verdict.success and losses[0] < 1.1 * losses[1]
+    assert result.verdict.gradients < 1.1 * plain.verdict.gradients
+
+
 @pytest.mark.parametrize("problem", ["logistic", "logistic:l1=1e-5"], ids=["refit", "verified steps"])
 def test_a_robust_built_in_model_learns_raw_columns(problem):
     result, error = fit_built_in(RAW[:, :4] + [0, 100, 0, 0], 1.0 * LABELS, problem, max_byzantine=1)

@@ -24,6 +24,8 @@
 enum { STEPPED_DIM_MAX = 256 };
 /* A built-in model is still improving if its last step has gained this share of its lead over a constant prediction. */
 static const double STEEP_GAIN = 0.05;
+/* A built-in model fits its rows below these shares of the loss of a constant prediction. Chosen empirically. */
+static const double FITTED_CLASSES = 0.1, FITTED_NUMBERS = 1e-8;
 
 struct p2pi_final_evaluations {
     p2p_problem *validation;
@@ -457,6 +459,18 @@ judge_built_in(const p2pi_judge *self)
 }
 
 /*
+ * Steps would then gain little and send many matrices. If the classes are separable, they would also make the model
+ * far too confident. Test: test_separable_classes_are_not_overfitted.
+ */
+static bool
+fits_rows(const p2pi_scores *scores)
+{
+    const double share = scores->of[P2PI_SCORE_ACCURACY].weight > 0 ? FITTED_CLASSES : FITTED_NUMBERS;
+
+    return p2pi_scores_mean(scores, P2PI_SCORE_VALUE) < share * p2pi_scores_mean(scores, P2PI_SCORE_CONSTANT_VALUE);
+}
+
+/*
  * Returns true if self->sum has become the next point of a built-in problem. The draws can miss rare rows that a step
  * harms, so the loss over all rows decides whether the steps are kept.
  */
@@ -466,8 +480,11 @@ continue_built_in(p2pi_judge *self)
     struct p2pi_final_evaluations *f = self->final;
     const double value = p2pi_scores_mean(&f->scores, P2PI_SCORE_VALUE);
 
-    if (!self->s->request.is_auxiliary && self->s->request.sampling.draws > 0)
+    if (!self->s->request.is_auxiliary && self->s->request.sampling.draws > 0) {
         f->sgd_value = value;
+        if (fits_rows(&f->scores))
+            self->s->request.sampling = (p2pi_sampling_order){ 0 };
+    }
     if (p2pi_samples_conclude(self))
         return true;
     const bool has_risen = isfinite(f->sgd_value) && !(value <= f->sgd_value), goes_on = has_risen || f->owes_zeros;
