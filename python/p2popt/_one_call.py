@@ -45,6 +45,7 @@ def run_member(swarm: Swarm, objective: Objective, observer: Observer, x0: np.nd
     problem["strong_convexity"] = problem.pop("convexity", 0)
     with Node(swarm.with_defaults(tolerance="auto"), x, g, **problem) as node:
         node._offer_losses()
+        node._await_sites()
         node._watch_slope_errors(errors, radii)
         while node._advance():
             if observer.is_active and node._read(iterate := np.empty_like(x)):

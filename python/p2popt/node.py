@@ -487,6 +487,10 @@ class Node:
         """Allow the final check to request losses; see `_wants_loss`. Call this before the first `next`."""
         lib.p2p_node_offer_answers(self._node)
 
+    def _await_sites(self) -> None:
+        """Let SGD pause for an absent site. Call this before the first `next`."""
+        lib.p2p_node_await_sites(self._node)
+
     @property
     def _wants_loss(self) -> bool:
         """Whether a convergence check wants the loss at x, which `_give_loss` may supply before `next`."""

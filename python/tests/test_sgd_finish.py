@@ -92,6 +92,29 @@ def test_the_steps_continue_if_a_site_leaves(victim, request_number):
     assert len(set(results)) == 1 and results[0][0] == "partial" and excess(RAW, Y, results[0][1]) < 0.02
 
 
+@pytest.mark.parametrize("victim, calls, away", [(0, 450, 0), (0, 800, 30), (2, 700, 0), (2, 300, 30)])
+def test_minimize_waits_for_a_site_that_restarts(victim, calls, away):
+    """The rounds take about 400 gradients, and the steps the rest."""
+    sites, simulation = squares(RAW, Y), p2popt.simulate(NODES, latency=0.02, batch=BATCH, rounds=100)
+    left = iter(range(calls))
+
+    def crashing(x):
+        if next(left, None) is None:
+            raise InterruptedError
+        return sites[victim](x)
+
+    def train(swarm, rank):
+        if rank == victim:
+            with pytest.raises(InterruptedError):
+                p2popt.minimize(None, np.zeros(5), jac=crashing, swarm=swarm)
+            simulation.sleep(away)
+        return p2popt.minimize(None, np.zeros(5), jac=sites[rank], swarm=swarm)
+
+    results = simulation.run(train)
+    assert all(result.success and np.array_equal(result.x, results[0].x) for result in results)
+    assert excess(RAW, Y, results[0].x) < 0.02 and simulation.seconds < 100
+
+
 @pytest.mark.parametrize("is_active", [False, True])
 def test_the_steps_respect_bounds(is_active):
     y = Y - 2 * Z[:, 0] * is_active

@@ -352,6 +352,12 @@ P2P_API int p2p_node_uses_optimiser(const p2p_node *self);
  */
 P2P_API void p2p_node_watch_slope_errors(p2p_node *self, const double *errors, const double *radii);
 
+/**
+ * Declare that an application-driven loop runs all its rounds, as p2p_solve does, so that SGD pauses for an absent
+ * site. Call this before the first p2p_node_next.
+ */
+P2P_API void p2p_node_await_sites(p2p_node *self);
+
 /** Return 1 if node `rank` contributed to the latest result of p2p_node_mean or p2p_node_wait_mean, otherwise 0. */
 P2P_API int p2p_node_mean_has(p2p_node *self, size_t rank);
 

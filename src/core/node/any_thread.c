@@ -284,6 +284,15 @@ p2p_node_offer_answers(p2p_node *self)
 }
 
 void
+p2p_node_await_sites(p2p_node *self)
+{
+    if (self == NULL)
+        return;
+    P2PI_HOLD_NODE_LOCK(self->node_lock);
+    p2pi_machine_await_sites(self->driver.machine);
+}
+
+void
 p2p_node_give_value(p2p_node *self, double value)
 {
     if (self == NULL)

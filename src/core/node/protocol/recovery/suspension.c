@@ -6,6 +6,12 @@
 
 #include "core/node/protocol/shutdown/site_coverage.h"
 
+void
+p2pi_machine_await_sites(p2pi_machine *self)
+{
+    self->app_awaits_sites = true;
+}
+
 /*
  * Returns true if the node has the result of the final check, and stays for a neighbour that may return for it. A
  * site that fails after its last contribution is included in the result, but has not received it. A node that has
