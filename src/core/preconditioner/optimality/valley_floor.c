@@ -236,8 +236,8 @@ p2pi_valley_floor_take(p2pi_valley_floor *self, bool hurries)
     if (is_measured && !hurries && try_shorten(self, curvature))
         return false;
     const bool is_floor = is_measured && !note_measurement(self, curvature, residual);
-    /* Only a changing Hessian lets u grow again and again. Test: seed 781479. */
-    const bool is_over = is_floor || hurries || !(fmin(kept, 1 / kept) > p2pi_least_component(dim));
+    /* An inaccurate Hessian lets u grow for a while (seed 622974), but a saturated loss for ever (seed 781479). */
+    const bool is_over = is_floor || hurries || !(kept > p2pi_least_component(dim) && kept < 1 / self->epsilon);
 
     self->is_returning = true;
     self->lowest = is_measured ? self->least : fmin(self->lowest, curvature);
