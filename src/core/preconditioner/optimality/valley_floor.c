@@ -30,12 +30,6 @@ length_of(const p2pi_valley_floor *self, const double *v)
     return p2pi_step_distance(self->space, v, NULL);
 }
 
-static bool
-is_single(const p2pi_valley_floor *self)
-{
-    return self->space->problem->type == P2P_F32;
-}
-
 static void
 begin_displacement(p2pi_valley_floor *self, double length)
 {
@@ -63,6 +57,7 @@ p2pi_valley_floor_begin(p2pi_valley_floor *self, const p2pi_step_space *space, p
         *vectors[i] = memory + i * dim;
     if (demand.start.dim > 0)
         p2p_vec_convert(vec(dim, self->u), demand.start);
+    self->is_single = space->problem->type == P2P_F32;
     self->epsilon = p2p_dtype_epsilon(space->problem->type);
     self->size = length_of(self, space->precond.origin);
     self->span = fmax(p2pi_step_distance(space, space->precond.origin, self->u), sqrt(self->epsilon) * self->size);
@@ -162,7 +157,7 @@ is_descending(const p2pi_valley_floor *self, double curvature, double residual)
 {
     if (curvature > self->epsilon)
         return curvature < FLOOR_SHARE * self->least || !p2pi_valley_floor_is_flat(self, curvature);
-    return is_single(self) && residual * residual > FLOOR_ERROR * self->epsilon &&
+    return self->is_single && residual * residual > FLOOR_ERROR * self->epsilon &&
            residual < FLOOR_SHARE * self->residual;
 }
 
@@ -172,7 +167,7 @@ is_rough(const p2pi_valley_floor *self)
 {
     const double explained = self->epsilon * self->size / self->length + fabs(self->least);
 
-    return is_single(self) && self->residual > ROUGH_MARGIN * explained;
+    return self->is_single && self->residual > ROUGH_MARGIN * explained;
 }
 
 /*

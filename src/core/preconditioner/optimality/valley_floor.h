@@ -23,6 +23,7 @@ typedef struct {
 typedef struct {
     const p2pi_step_space *space;
     p2pi_valley_demand demand;
+    bool is_single; /* x has floats */
     double epsilon, size, span, allowed_step;
 
     /* The result. */

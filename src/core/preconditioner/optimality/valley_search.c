@@ -71,12 +71,6 @@ p2pi_valley_search_is_suspect(const p2pi_valley_search *self)
     return p2pi_valley_floor_is_flat(&self->floor, self->floor.lowest);
 }
 
-static bool
-is_single(const p2pi_valley_search *self)
-{
-    return self->floor.space->problem->type == P2P_F32;
-}
-
 static p2pi_step_state
 begin_samples(p2pi_valley_search *self)
 {
@@ -111,7 +105,7 @@ error_of(const p2pi_valley_search *self, const p2pi_slope_samples *samples)
 {
     const double bias = self->floor.residual * least_noise(self, self->floor.size);
 
-    return fmax(noise_of(self, samples) / (is_single(self) ? sqrt(samples->count) : 2), bias);
+    return fmax(noise_of(self, samples) / (self->floor.is_single ? sqrt(samples->count) : 2), bias);
 }
 
 /* Returns the mean curvature between the entrance and x. */
@@ -166,7 +160,7 @@ next_batch(p2pi_valley_search *self)
         isfinite(allowed_blur(self)) && fabs(self->entrance.centre) > TRAVEL_SHARE * self->floor.span;
     const double z = significance(self);
 
-    if (!is_single(self) || fabs(self->slope) >= NOISE_MARGIN * self->noise)
+    if (!self->floor.is_single || fabs(self->slope) >= NOISE_MARGIN * self->noise)
         return NULL;
     if (has_travelled && self->entrance.count < self->here.count && z < NOISE_MARGIN)
         return &self->entrance;
@@ -280,7 +274,7 @@ take_stride(p2pi_valley_search *self, double slope, double value)
     /* In floats, the margin grows as fast as a faint curvature raises the slope. Test: seed 590609. */
     const double last_margin = NOISE_MARGIN * self->noise + slope_of_sides(self, self->stride);
 
-    if (slope > (is_last && is_single(self) ? last_margin : margin)) {
+    if (slope > (is_last && self->floor.is_single ? last_margin : margin)) {
         const double curvature = (slope - self->reached_slope) / (self->stride - self->reached);
 
         self->finding.is_blurred = blur(self, curvature) > allowed_blur(self);
