@@ -67,6 +67,10 @@ def measure_all(wanted, jobs, path):
         regression.load(data, 4)
     if any(" gloo" in command for command in missing):
         import torch.distributed  # noqa: F401
+    if any(" mlp " in command for command in missing):
+        import train
+
+        train.load()
     with multiprocessing.Pool(jobs, maxtasksperchild=1) as pool, path.open("a") as file:
         for result in pool.imap_unordered(measure, missing):
             results[result["command"]] = result
@@ -103,10 +107,8 @@ def print_table(runs, columns):
             print(f"{pair[0]} / {pair[1]}: {mean:.2f} in the geometric mean, {min(ratios):.2f} to {max(ratios):.2f}")
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--rows", nargs="+", default=[*STABLE, *FAULTS], choices=[*STABLE, *FAULTS], metavar="ROW")
-    parser.add_argument("--columns", nargs="+", default=list(CONTENDERS), choices=CONTENDERS, metavar="COLUMN")
+def parse(parser):
+    """Add the options that every table has, and parse the command line."""
     parser.add_argument("--seeds", type=int, default=3)
     parser.add_argument("--jobs", type=int, default=12, help="simultaneous runs")
     parser.add_argument(
@@ -114,7 +116,15 @@ def main():
     )
     args = parser.parse_args()
     if not network.is_available():
-        sys.exit("table.py: this needs root, network namespaces and /dev/net/tun")
+        sys.exit(f"{parser.prog}: this needs root, network namespaces and /dev/net/tun")
+    return args
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--rows", nargs="+", default=[*STABLE, *FAULTS], choices=[*STABLE, *FAULTS], metavar="ROW")
+    parser.add_argument("--columns", nargs="+", default=list(CONTENDERS), choices=CONTENDERS, metavar="COLUMN")
+    args = parse(parser)
     seeded = {
         (row, column): [f"{command} --seed {seed + 1}" for seed in range(args.seeds)]
         for (row, column), command in commands().items()

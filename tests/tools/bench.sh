@@ -69,8 +69,8 @@ script() {
     train-digits) prints "^choco-adam +$number %" without_goal env ROUNDS=24 "$bench/training/train-digits.sh" ;;
     wan)
         prints "^\| dsl spam( \| $number / $number){8} \|\$" "$PYTHON" "$bench/wan/table.py" --rows 'dsl spam' --seeds 1 &&
-            prints '"accuracy": 0' env P2POPT_LIBRARY=.libs/libp2popt.so PYTHONPATH="$SRCDIR/python:python" \
-                "$PYTHON" "$bench/wan/run.py" ocean mlp p2popt-opt steps=2 every=1
+            prints "^\| DDP( \| $number){3} \|\$" env P2POPT_LIBRARY=.libs/libp2popt.so PYTHONPATH="$SRCDIR/python:python" \
+                "$PYTHON" "$bench/wan/training_table.py" --profiles ocean --steps 16 --seeds 1
         ;;
     *) part "$1" ;;
     esac
