@@ -531,16 +531,37 @@ def test_restored_weights_stay_and_are_no_update(method, steps):
     assert (restored == 100).all() and abs(other).max() < 2
 
 
-def test_weights_that_are_clipped_after_each_step_end_equal():
+def train_with_clipping(swarm, rank, view):
+    model = network()
+    optimizer = Optimizer(momentum(model), model, swarm)
+    for number in range(10):
+        train(model, optimizer, rank, [number])
+        for parameter in model.parameters():
+            view(parameter).clamp_(-0.01, 0.01)
+    return model, optimizer
+
+
+# Torch counts the writes through the second view, but not through the first.
+VIEWS = pytest.mark.parametrize("view", [lambda p: p.data, lambda p: p.detach()], ids=["data", "detach"])
+
+
+@VIEWS
+def test_weights_that_are_clipped_after_each_step_end_equal(view):
     def node(swarm, rank):
-        model = network()
-        optimizer = Optimizer(momentum(model), model, swarm)
-        for number in range(10):
-            train(model, optimizer, rank, [number])
-            for parameter in model.parameters():
-                parameter.data.clamp_(-0.01, 0.01)
+        model, optimizer = train_with_clipping(swarm, rank, view)
         optimizer.leave()
         return by_name(model)
 
     first, second = p2popt.simulate(2).run(node)
     assert first == second
+
+
+@VIEWS
+def test_restored_weights_stay_although_the_script_clips(view):
+    def node(swarm, rank):
+        model, optimizer = train_with_clipping(swarm, rank, view)
+        model.load_state_dict({name: torch.full_like(t, rank) for name, t in model.state_dict().items()})
+        optimizer.leave()
+        return flat(model)
+
+    assert all((weights == rank).all() for rank, weights in enumerate(p2popt.simulate(2).run(node)))
