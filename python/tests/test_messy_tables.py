@@ -107,11 +107,11 @@ def write_noise(rows, width):
     write([{"y": r.random(), **{f"x{k}": r.random() for k in range(width)}} for _ in range(rows)])
 
 
-def test_a_table_has_at_most_as_many_estimates_as_rows():
+def test_too_few_rows_make_no_term_collinear():
     write_noise(20, 30)
     table = fit()[0]
-    assert says(table, "have no estimate")
-    assert sum(not math.isnan(term.estimate) for term in table.terms.values()) == 20
+    assert says(table, "outnumber the rows")
+    assert not any(math.isnan(term.estimate) for term in table.terms.values())
 
 
 @pytest.mark.parametrize("rows, caveat", [(20, "outnumber the rows"), (600, "too many terms to detect collinear")])

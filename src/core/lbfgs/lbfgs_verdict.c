@@ -489,7 +489,8 @@ p2pi_lbfgs_verdict_needs_checks(const p2pi_lbfgs_verdict *self)
 
 /*
  * The checks recognise a ray, or a false convexity, only by the way from x_0. They would also pass a very flat or small entry
- * too early if it were the only one left to move.
+ * too early if it were the only one left to move. A wide table has many optima, and any drift among them spoils the
+ * predictions for new rows, whereas gradient steps from x_0 end near the closest one. Test: test_wide_tables.py.
  */
 p2p_view
 p2pi_lbfgs_verdict_start_of_checks(const p2pi_lbfgs_verdict *self)
@@ -501,7 +502,7 @@ p2pi_lbfgs_verdict_start_of_checks(const p2pi_lbfgs_verdict *self)
     const bool is_far = p->lacks_bound && self->model->head->size > DRIFT_MAX * p->largest_slope;
 
     if (p2pi_problem_is_built_in(self->problem)) {
-        const bool has_drifted = is_far && !(objective_of(self) < p->usual_least);
+        const bool has_drifted = self->problem->is_wide || (is_far && !(objective_of(self) < p->usual_least));
 
         return p2p_view_of(has_drifted ? self->model->start : self->model->b);
     }

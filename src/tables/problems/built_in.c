@@ -184,6 +184,18 @@ has_raw_columns(const p2p_problem *self)
            (self->data->whole->is_user_table || self->data->whole->read.summary[0] == '\0');
 }
 
+static bool
+is_wide(const p2p_problem *self)
+{
+    size_t unknowns = 0;
+
+    if (!p2pi_problem_is_plain(self))
+        return false;
+    for (size_t k = 0; k < self->dim; k++)
+        unknowns += !p2pi_problem_is_reference(self, k);
+    return self->data->total > 0 && self->data->total < unknowns;
+}
+
 static p2p_status
 open_built_in(p2p_problem *self)
 {
@@ -213,6 +225,7 @@ open_built_in(p2p_problem *self)
     self->flags |= self->vt->flags;
     P2P_TRY(self->vt->open(self));
     self->has_raw_columns = self->data != NULL && has_raw_columns(self);
+    self->is_wide = self->data != NULL && is_wide(self);
     if (isinf(self->weight)) /* the total of rows is 0: not known */
         return p2p_fail(
             P2P_EINVAL,

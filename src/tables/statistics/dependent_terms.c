@@ -17,6 +17,8 @@
 
 /* The default tolerance of a built-in model, relative to its objective. */
 static const double objective_share = 1e-8;
+/* The most earlier terms that may absorb a term of a wide table: enough for the sum of two columns and a constant. */
+enum { WIDE_RELATION_MAX = 3 };
 
 /* The point that the run has checked, against which each removal is tested. */
 typedef struct {
@@ -94,6 +96,25 @@ tolerance_of(const checked_fit *fit, const p2p_training *training)
 }
 
 /*
+ * With fewer rows than terms, each late term is a combination of the earlier ones, by an accident that new rows do not
+ * repeat. Removing it would ruin the predictions, so only a short combination counts. `trial` is x without the term.
+ * Test: test_wide_tables.py.
+ */
+static bool
+is_accident(const checked_fit *fit, size_t entry, const double *x, const double *trial)
+{
+    const size_t n = fit->problem->dim;
+    const double least = P2PI_DEPENDENCE * x[entry] * x[entry] * fit->hessian[entry * (n + 1)];
+    size_t count = 0;
+
+    if (!fit->problem->is_wide)
+        return false;
+    for (size_t i = 0; i < n; i++)
+        count += i != entry && pow(trial[i] - x[i], 2) * fit->hessian[i * (n + 1)] > least;
+    return count > WIDE_RELATION_MAX || count >= fit->problem->data->total;
+}
+
+/*
  * Set each dependent term to 0 if that leaves the objective unchanged. A small pivot only makes a term a candidate:
  * the start and end times of short jobs are almost collinear, yet their difference may explain the labels. The Hessian
  * of a run is also flat along a separated term, which the predictions need. Scaling turns a constant column into zeros,
@@ -121,7 +142,8 @@ remove_terms(const checked_fit *fit, double *x, p2pi_missing_terms missing)
         else if (pivot <= least) {
             memcpy(trial, x, n * sizeof *x);
             p2pi_term_move_effect(&factor, k, trial);
-            missing.is_dependent[entry] = !missing.is_separated[entry] && change_at(fit, trial) <= fit->tolerance;
+            missing.is_dependent[entry] = !missing.is_separated[entry] && !is_accident(fit, entry, x, trial) &&
+                                          change_at(fit, trial) <= fit->tolerance;
         }
         if (missing.is_dependent[entry])
             memcpy(x, trial, n * sizeof *x);
