@@ -11,7 +11,7 @@ ROWS = 40
 def table(columns):
     rng = np.random.default_rng(1)
     X = rng.normal(size=(ROWS + 500, columns))
-    return X, X @ rng.normal(size=columns) + rng.normal(size=len(X))
+    return X, 50 + X @ rng.normal(size=columns) + rng.normal(size=len(X))
 
 
 def error_of_least_norm(X, y):

@@ -112,11 +112,15 @@ p2p_problem_start(p2p_problem *self, p2p_vec x)
 p2p_status
 p2pi_problem_start_in(p2p_problem *self, const p2pi_scales *scales, p2p_vec x)
 {
-    /* With any method, a regression network would ruin its hidden units on the way to labels far from 0. */
+    /*
+     * With any method, a regression network would ruin its hidden units on the way to labels far from 0, and the
+     * weights of a wide table would keep a part of the intercept. Test: test_wide_tables.py.
+     */
     const bool is_regression_network = (self->flags & P2P_PROBLEM_NONCONVEX) && self->labels.loss == P2PI_SQUARES;
+    const bool needs_constant = is_regression_network || self->is_wide;
 
     P2P_TRY(p2p_problem_start(self, x));
-    if (self->for_sgd == NULL || (scales != self->for_sgd && !is_regression_network))
+    if (self->for_sgd == NULL || (scales != self->for_sgd && !needs_constant))
         return P2P_OK;
     /* Only the intercepts move, so x stays within its bounds. */
     p2pi_scales_uncentre(self->for_sgd, x);
