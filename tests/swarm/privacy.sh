@@ -171,6 +171,12 @@ dry_run_sums() {
         said 1.out "40 values, mean 19.5" "minimum 0, maximum 39" '20 x "female"' "may be able to reconstruct individual records"
 }
 check "it prints the sums themselves" dry_run_sums
+covariances() {
+    tables && describe 3 --batch 16 && alone --dry-run &&
+        said 1.out "the mean and the covariance matrix" "may see the covariance matrix" || return 1
+    describe 3 --batch 16 --second-order no && alone --dry-run && said 1.out "over all rows" && ! grep covariance 1.out
+}
+check "with minibatches, it and the consent name the covariances, unless second-order is no" covariances
 log_starts_with_dry_run() {
     head -n 1 1/out/sent.jsonl >start || return 1
     said start "$(sed 's/"/\\"/g; s/$/\\n/' expected | tr -d '\n')" || return 1

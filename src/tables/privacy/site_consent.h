@@ -18,5 +18,7 @@ void p2pi_consent_find(p2pi_consent *out, const p2pi_site *site);
 p2p_status p2pi_consent_check(const p2pi_consent *self, const p2p_node_config *config);
 /** Returns true if the convergence checks may send the Jacobian of this site. */
 bool p2pi_site_may_send_jacobian(const p2pi_site *site);
+/** Returns true if the run may end with the verified steps of SGD, which send statistics of this site's gradients. */
+bool p2pi_site_may_finish_sgd(const p2pi_site *site);
 
 #endif
