@@ -223,6 +223,16 @@ apply_columns(const p2pi_column_precond *columns, double *g, double *work)
     }
 }
 
+/* g = C S S C' g. Test: test_a_robust_model_learns_many_raw_columns. */
+static void
+apply_scales(const p2pi_scales *scales, p2p_vec g)
+{
+    p2pi_scales_pull(scales, g);
+    for (size_t k = 0; k < g.dim; k++)
+        ((double *)g.data)[k] *= p2pi_scales_factor(scales, k);
+    p2pi_scales_uncentre(scales, g);
+}
+
 static p2p_view
 propose_gradient(p2pi_subspace_search *self, p2p_view g)
 {
@@ -232,6 +242,8 @@ propose_gradient(p2pi_subspace_search *self, p2p_view g)
         p2pi_factor_solve(g.dim, self->precond.factor, self->work);
     } else if (self->precond.columns != NULL)
         apply_columns(self->precond.columns, self->work, self->work + g.dim);
+    else if (self->precond.scales != NULL)
+        apply_scales(self->precond.scales, vec(g.dim, self->work));
     p2pi_assign(self->vector, vec(g.dim, self->work));
     return p2p_view_of(self->vector);
 }

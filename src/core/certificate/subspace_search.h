@@ -15,6 +15,7 @@
 #include "core/aggregate/column_precond.h"
 #include "core/base/arena.h"
 #include "core/certificate/site_stats.h"
+#include "core/problem/scales.h"
 
 /* The levels of one certificate. Chosen empirically. */
 enum { P2PI_SUBSPACE_LEVELS_MAX = 8 };
@@ -23,10 +24,11 @@ enum { P2PI_SUBSPACE_NEWTON_STEPS_MAX = 4096 };
 
 typedef struct p2pi_subspace_search p2pi_subspace_search;
 
-/** The run's preconditioner. Either member, or both, may be NULL. */
+/** The run's preconditioner. Any member may be NULL. */
 typedef struct {
     const double *factor; /* of the agreed Hessian (hessian_factor.h) */
     const p2pi_column_precond *columns;
+    const p2pi_scales *scales; /* of the columns of a built-in model. They only stand in for the others */
 } p2pi_direction_precond;
 
 /** Borrows all arguments, and grows all->subspace. The entries of x may change. Returns NULL if out of memory. */
