@@ -211,15 +211,15 @@ def test_labels_far_from_zero_excuse_no_untrained_model():
 
 
 def test_a_built_in_model_that_is_less_than_half_way_fails():
-    outcomes = [p2popt.fit(Z[:, :4], LABELS, batch=BATCH, rounds=rounds, second_order="no") for rounds in (10, 100)]
+    outcomes = [p2popt.fit(Z[:, :4], LABELS, "logistic-nc", batch=BATCH, rounds=rounds) for rounds in (10, 100)]
     assert [result.verdict.success for result in outcomes] == [False, True]
 
 
-def correlated_table():
+def correlated_table(columns=20):
     """The columns have a correlation of 0.99, and the labels depend only on their differences."""
     rng = np.random.default_rng(1)
-    own, weights = rng.normal(size=(2000, 20)), rng.normal(size=20)
-    scores = own @ (weights - weights.mean()) / 2
+    own, weights = rng.normal(size=(2000, columns)), rng.normal(size=columns)
+    scores = own @ (weights - weights.mean()) / (columns / 5) ** 0.5
     return 0.1 * own + rng.normal(size=(2000, 1)), 1.0 * (rng.random(2000) < logistic(scores))
 
 
@@ -234,6 +234,36 @@ def fit_built_in(X, y, problem, nodes=NODES, batch=BATCH, **settings):
 def test_a_built_in_model_learns_correlated_columns(problem):
     result, error = fit_built_in(*correlated_table(), problem)
     assert result.verdict.success and error < 0.02
+
+
+@pytest.mark.parametrize(
+    "columns, problem, settings",
+    [
+        (260, "least-squares", {}),
+        (260, "logistic:lambda=1e-4", {"dtype": "f32"}),
+        (260, "logistic:intercept=no", {}),
+        (20, "logistic:l1=1e-4", {"second_order": "no"}),
+    ],
+)
+def test_a_built_in_model_without_a_matrix_learns_correlated_columns(columns, problem, settings):
+    result, error = fit_built_in(*correlated_table(columns), problem, rounds=50, **settings)
+    assert result.verdict.success and error < 0.02
+
+
+def test_a_built_in_model_that_its_steps_cannot_finish_fails():
+    """Each column differs little from the one before it, so the curvatures fill five orders of magnitude."""
+    X = np.random.default_rng(0).normal(size=(2000, 300))
+    result = p2popt.fit(X.cumsum(1), X @ (-1.0) ** np.arange(300), "least-squares", NODES, batch=BATCH, rounds=50)
+    assert result.verdict.reason == "round-limit"
+
+
+@pytest.mark.parametrize("rows", [900, 4000], ids=["separable", "overlapping"])
+def test_many_independent_columns_keep_the_model_of_sgd(rows):
+    rng = np.random.default_rng(1)
+    X = rng.normal(size=(rows, 300))
+    y = 1.0 * (rng.random(rows) < logistic(X.sum(1) / 8))
+    result, plain = (p2popt.fit(X, y, nodes=NODES, batch=BATCH, tolerance=t) for t in (None, 0))
+    assert result.verdict.success and np.array_equal(result.x, plain.x)
 
 
 def test_a_batch_of_one_row_ends_near_the_minimum():
@@ -254,6 +284,15 @@ def test_separable_classes_are_not_overfitted():
 @pytest.mark.parametrize("problem", ["logistic", "logistic:l1=1e-5"], ids=["refit", "verified steps"])
 def test_a_robust_built_in_model_learns_raw_columns(problem):
     result, error = fit_built_in(RAW[:, :4] + [0, 100, 0, 0], 1.0 * LABELS, problem, max_byzantine=1)
+    assert result.verdict.success and error < 0.02
+
+
+def test_a_robust_model_learns_many_raw_columns():
+    rng = np.random.default_rng(0)
+    X = rng.normal(size=(2000, 139))
+    y = X.sum(1) / 6 + rng.normal(size=2000)
+    raw = (X + rng.uniform(0, 30, 139)) * 10 ** rng.uniform(-1, 2, 139)
+    result, error = fit_built_in(raw, y, "least-squares", max_byzantine=1, rounds=100)
     assert result.verdict.success and error < 0.02
 
 

@@ -2,6 +2,7 @@
 #include "core/judge/kinds/check_kinds.h"
 #include "core/judge/kinds/descent_attempts.h"
 #include "core/judge/kinds/final_samples.h"
+#include "core/judge/kinds/lbfgs_finish.h"
 #include "core/judge/kinds/newton_attempts.h"
 #include "core/judge/kinds/proximal_finish.h"
 #include "core/judge/kinds/stationary_points.h"
@@ -36,6 +37,7 @@ p2pi_judge_new(const p2pi_judge_setting *setting)
         self->final = p2pi_final_evaluations_new(self->arena, setting->validation);
         self->finish = p2pi_proximal_finish_new(self);
         p2pi_samples_init(self);
+        self->lbfgs_finish = p2pi_lbfgs_finish_new(self);
     }
     return p2pi_arena_status(self->arena) == P2P_OK ? self : NULL;
 }

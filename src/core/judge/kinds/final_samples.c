@@ -9,7 +9,7 @@ enum { COVARIANCE_DIM_MAX = 256 };
 /* The rounds of a built-in model take up to so many local steps, and its finish may cost as much. */
 enum { BUILT_IN_DRAWS_PER_ROUND = 16 };
 
-/* The rounds already scale and centre the columns of a built-in model, so only a matrix can add to them. */
+/* The rounds already scale and centre the columns of a built-in model, so without a matrix it needs lbfgs_finish.h. */
 static bool
 allows_finish(const p2pi_judge *self, bool has_matrix)
 {

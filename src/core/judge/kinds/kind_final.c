@@ -2,7 +2,8 @@
  * The final check, which follows the rounds of a run with noisy gradients
  * (core/node/protocol/shutdown/final_average.h). It delivers the mean model to every node, sums scores instead of
  * gradients (check_scores.h), and always ends the run. The model first gets the steps of sgd_finish.h, and a
- * built-in one with a 1-norm is then made sparse (proximal_finish.h).
+ * built-in one with a 1-norm is then made sparse (proximal_finish.h). A convex built-in model that cannot have the
+ * former gets those of lbfgs_finish.h at the end.
  *
  * A node may withhold its model or its scores (p2pi_final_share). The result then excludes its site.
  *
@@ -12,6 +13,7 @@
  */
 #include "core/judge/kinds/check_kinds.h"
 #include "core/judge/kinds/final_samples.h"
+#include "core/judge/kinds/lbfgs_finish.h"
 #include "core/judge/kinds/proximal_finish.h"
 #include "core/judge/terms/evaluation_point.h"
 #include "core/problem/bound.h"
@@ -24,8 +26,8 @@
 enum { STEPPED_DIM_MAX = 256 };
 /* A built-in model is still improving if its last step has gained this share of its lead over a constant prediction. */
 static const double STEEP_GAIN = 0.05;
-/* A built-in model fits its rows below these shares of the loss of a constant prediction. Chosen empirically. */
-static const double FITTED_CLASSES = 0.1, FITTED_NUMBERS = 1e-8;
+/* A regression fits its rows below this share of the loss of a constant prediction. Chosen empirically. */
+static const double FITTED_NUMBERS = 1e-8;
 
 struct p2pi_final_evaluations {
     p2p_problem *validation;
@@ -37,7 +39,8 @@ struct p2pi_final_evaluations {
     enum { AT_START, AT_MODEL, SAMPLING } question; /* the next one */
     bool has_samples; /* this site owes gradients, of which the first may come with AT_MODEL */
     uint32_t answers; /* so far, at all points */
-    bool may_step;
+    bool may_step, allows_lbfgs;
+    enum { NO_LBFGS, LBFGS_DUE, LBFGS_BEGUN } lbfgs; /* root only */
     double sgd_value; /* root only: a built-in problem's loss before the steps; NaN once they are reviewed */
     bool owes_zeros;  /* root only: the proximal finish is still to come */
     size_t *rows;     /* minibatch rows; NULL if the application draws them */
@@ -66,6 +69,7 @@ p2pi_final_enable_evaluations(p2pi_judge *self, bool has_app_loop, bool may_step
     if (self->problem->samples > 0 && batch > 0)
         self->final->rows = p2pi_arena_array(self->arena, batch, sizeof *self->final->rows);
     self->final->may_step = may_step && (self->samples.moments != NULL || self->samples.residual != NULL);
+    self->final->allows_lbfgs = may_step && self->lbfgs_finish != NULL;
     return p2pi_arena_status(self->arena);
 }
 
@@ -264,7 +268,7 @@ p2pi_final_scores(const p2pi_judge *self)
 void
 p2pi_final_add(p2pi_judge *self, const p2pi_scores *scores, const p2pi_terms_layout *layout, const uint8_t *details)
 {
-    if (layout->is_auxiliary && layout->sampling.draws == 0 && self->finish != NULL) {
+    if (layout->is_auxiliary && layout->sampling.draws == 0 && p2pi_check_sums_all_rows(self)) {
         memcpy(self->work.data, details, p2pi_judge_vector_bytes(self));
         p2p_vec_axpy(self->sum, 1, p2p_view_of(self->work));
         self->s->evidence.weight += layout->evidence.weight;
@@ -329,6 +333,9 @@ takes_steps(const p2pi_judge *self)
 static p2p_status
 choose_point(p2pi_judge *self)
 {
+    const bool has_all_rounds = self->facts.round >= self->values->rounds;
+
+    self->final->lbfgs = self->final->allows_lbfgs && has_all_rounds ? LBFGS_DUE : NO_LBFGS;
     if (self->facts.contributors == 0) {
         p2p_vec_copy(self->sum, p2p_view_of(self->point));
         return P2P_OK;
@@ -383,9 +390,9 @@ evaluate_game(p2pi_judge *self, bool counts)
 }
 
 static bool
-is_proximal_point(const p2pi_judge *self)
+wants_all_rows(const p2pi_judge *self)
 {
-    return self->finish != NULL && self->s->request.is_auxiliary && self->s->request.sampling.draws == 0;
+    return p2pi_check_sums_all_rows(self) && self->s->request.is_auxiliary && self->s->request.sampling.draws == 0;
 }
 
 /* Score the model on the local data, unless this site withholds its scores. */
@@ -400,7 +407,7 @@ evaluate(p2pi_judge *self, bool has_copy, bool *counts)
         return P2P_OK;
     }
     evaluate_minimisation(self, *counts);
-    if (is_proximal_point(self))
+    if (wants_all_rows(self))
         return p2pi_proximal_finish_evaluate(self, *counts);
     if (!*counts || self->s->request.is_auxiliary || !p2pi_problem_is_built_in(self->problem))
         return P2P_OK;
@@ -465,7 +472,7 @@ judge_built_in(const p2pi_judge *self)
 static bool
 fits_rows(const p2pi_scores *scores)
 {
-    const double share = scores->of[P2PI_SCORE_ACCURACY].weight > 0 ? FITTED_CLASSES : FITTED_NUMBERS;
+    const double share = scores->of[P2PI_SCORE_ACCURACY].weight > 0 ? P2PI_FITTED_CLASSES : FITTED_NUMBERS;
 
     return p2pi_scores_mean(scores, P2PI_SCORE_VALUE) < share * p2pi_scores_mean(scores, P2PI_SCORE_CONSTANT_VALUE);
 }
@@ -500,6 +507,23 @@ continue_built_in(p2pi_judge *self)
     return goes_on;
 }
 
+/* Begin the L-BFGS steps at the scored model, or else judge their result. */
+static p2p_status
+continue_without_moments(p2pi_judge *self, p2pi_judgement *j)
+{
+    struct p2pi_final_evaluations *f = self->final;
+    const bool is_scored = isfinite(p2pi_scores_mean(&f->scores, P2PI_SCORE_VALUE));
+
+    j->has_next_point = f->lbfgs == LBFGS_DUE && is_scored && !fits_rows(&f->scores);
+    if (j->has_next_point) {
+        f->lbfgs = LBFGS_BEGUN;
+        return p2pi_lbfgs_finish_begin(self, &f->scores);
+    }
+    if (f->lbfgs == LBFGS_BEGUN && p2pi_lbfgs_finish_is_untrained(self->lbfgs_finish))
+        f->scores.of[P2PI_SCORE_TRAINING] = (p2pi_score){ -1, 1 };
+    return P2P_OK;
+}
+
 static p2p_status
 judge_game(const p2pi_judge *self)
 {
@@ -516,8 +540,12 @@ judge_game(const p2pi_judge *self)
 static p2p_status
 conclude(p2pi_judge *self, p2pi_judgement *j)
 {
-    if (is_proximal_point(self))
+    if (wants_all_rows(self) && self->final->lbfgs == LBFGS_BEGUN)
+        p2pi_lbfgs_finish_conclude(self, j);
+    else if (wants_all_rows(self))
         p2pi_proximal_finish_conclude(self, j);
+    else if (self->lbfgs_finish != NULL)
+        P2P_TRY(continue_without_moments(self, j));
     else if (p2pi_problem_is_built_in(self->problem) && self->samples.finish != NULL)
         j->has_next_point = continue_built_in(self);
     else

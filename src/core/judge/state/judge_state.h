@@ -103,8 +103,9 @@ struct p2pi_judge {
     struct p2pi_descent_attempt *descent;
     struct p2pi_stationary_points *stationary;
     struct p2pi_walk_search *walks;
-    struct p2pi_final_evaluations *final; /* NULL except in the final check */
-    struct p2pi_proximal_finish *finish;  /* NULL except in that of a built-in model with a 1-norm */
+    struct p2pi_final_evaluations *final;   /* NULL except in the final check */
+    struct p2pi_proximal_finish *finish;    /* NULL except in that of a built-in model with a 1-norm */
+    struct p2pi_lbfgs_finish *lbfgs_finish; /* likewise, of a convex built-in model without `samples.moments` */
 
     /* The point and its terms. The root turns `sum` into the mean gradient, and then into the next point. */
     p2p_vec point, sum, work;
@@ -187,6 +188,13 @@ static inline bool
 p2pi_check_is_final(const p2pi_judge *self)
 {
     return (self->flags & P2PI_CHECKS_FINAL) != 0;
+}
+
+/** Returns true if the final check may ask for the loss and the gradient over all rows at an auxiliary point. */
+static inline bool
+p2pi_check_sums_all_rows(const p2pi_judge *self)
+{
+    return self->finish != NULL || self->lbfgs_finish != NULL;
 }
 
 /** Returns the rows of a minibatch. */

@@ -3,7 +3,7 @@
  * parts, each of which is present only if the layout and the kind of check call for it:
  *
  *     budgets    of a coupled problem (core/problem/budget_sums.h)
- *     gradient   at an auxiliary point of the final check (proximal_finish.h), whose sums have no vector
+ *     gradient   at an auxiliary point of the final check (proximal_finish.h, lbfgs_finish.h), whose sums have no vector
  *     trend      of the final check (gradient_trend.h). It may be NaN or infinite, like the next part
  *     samples    the moments or the profile that the final check has ordered (sgd_finish.h, sampled_residual.h)
  *     blocks     the sums for the residual, one p2pi_block_sums for each block of x (core/problem/residual.h)
@@ -100,7 +100,7 @@ static detail_parts
 parts_of(const p2pi_judge *self, const p2pi_terms_layout *layout)
 {
     const size_t blocks = has_blocks(self, layout) ? p2pi_residual_blocks(self->problem) : 0;
-    const bool has_gradient = self->finish != NULL && layout->is_auxiliary && layout->sampling.draws == 0;
+    const bool has_gradient = p2pi_check_sums_all_rows(self) && layout->is_auxiliary && layout->sampling.draws == 0;
     detail_parts at = { .gradient = self->local.prices.dim * sizeof *self->local.budgets };
 
     at.trend = at.gradient + (has_gradient ? p2pi_judge_vector_bytes(self) : 0);
@@ -126,7 +126,8 @@ p2pi_terms_detail_bytes(const p2pi_judge *self, const p2pi_terms_layout *layout)
 static bool
 allows_auxiliary(const p2pi_judge *self, uint32_t budget, uint32_t jacobian_bytes)
 {
-    const bool has_tests = self->sums.probes != NULL || self->finish != NULL || p2pi_check_allows_walks(self);
+    const bool has_tests =
+        self->sums.probes != NULL || p2pi_check_sums_all_rows(self) || p2pi_check_allows_walks(self);
     const bool is_probe = has_tests && budget == 0 && jacobian_bytes == 0;
     const bool fits = budget <= P2PI_BUDGET_MAX && jacobian_bytes <= p2pi_jacobian_bytes_max(self->dim);
 

@@ -13,8 +13,8 @@
 
 /*
  * The final check gives up after CROSSINGS_MAX * (diameter + 1) hops. Its messages cross the graph five times if
- * nothing fails, or twice more for each sum of proximal_finish.h or sgd_finish.h, and each failure restarts it.
- * The margin was chosen empirically.
+ * nothing fails, or twice more for each sum of proximal_finish.h, sgd_finish.h or lbfgs_finish.h, and each failure
+ * restarts it. The margin was chosen empirically.
  */
 enum { CROSSINGS_MAX = 100 + 2 * P2PI_FINISH_SUMS_MAX };
 
