@@ -86,7 +86,7 @@ def test_the_constant_follows_weights_offsets_and_trials(tmp_path, problem, opti
 
 @pytest.mark.parametrize("problem", ["ridge:intercept=yes", "mlp:hidden=4,loss=squares"])
 def test_a_short_run_is_no_better_than_a_constant(problem):
-    verdict = fit(A, 1e4 * FAR, problem, rounds=5, second_order="no").verdict
+    verdict = fit(A, 1e4 * FAR, problem, rounds=5, tolerance=0).verdict
     assert verdict.outcome == "not converged" and "no better than a constant" in str(verdict)
 
 

@@ -251,9 +251,11 @@ def test_a_built_in_model_without_a_matrix_learns_correlated_columns(columns, pr
 
 
 def test_a_built_in_model_that_its_steps_cannot_finish_fails():
-    """Each column differs little from the one before it, so the curvatures fill five orders of magnitude."""
-    X = np.random.default_rng(0).normal(size=(2000, 300))
-    result = p2popt.fit(X.cumsum(1), X @ (-1.0) ** np.arange(300), "least-squares", NODES, batch=BATCH, rounds=50)
+    """Each column differs little from the one before it, so the curvatures fill many orders of magnitude."""
+    rng = np.random.default_rng(0)
+    X = rng.normal(size=(2000, 300))
+    y = X @ rng.normal(size=300) + 10 * X[:, 0]
+    result = p2popt.fit(X.cumsum(1) + 100 * X[:, :1], y, "least-squares", NODES, batch=BATCH)
     assert result.verdict.reason == "round-limit"
 
 

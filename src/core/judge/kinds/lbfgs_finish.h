@@ -12,7 +12,6 @@
 #ifndef P2PI_LBFGS_FINISH_H
 #define P2PI_LBFGS_FINISH_H
 
-#include "core/judge/numerics/check_scores.h"
 #include "core/judge/state/judge_state.h"
 
 /** A classifier fits its rows below this share of the loss of a constant prediction. Chosen empirically. */
