@@ -255,7 +255,7 @@ def test_a_built_in_model_that_its_steps_cannot_finish_fails():
     rng = np.random.default_rng(0)
     X = rng.normal(size=(2000, 300))
     y = X @ rng.normal(size=300) + 10 * X[:, 0]
-    result = p2popt.fit(X.cumsum(1) + 100 * X[:, :1], y, "least-squares", NODES, batch=BATCH)
+    result = p2popt.fit(X.cumsum(1) + 30 * X[:, :1], y, "least-squares", NODES, batch=BATCH)
     assert result.verdict.reason == "round-limit"
 
 

@@ -15,8 +15,10 @@ enum { TRIAL_STEPS = 16 };
 /* Progress is measured over so many steps. */
 enum { WINDOW = 8 };
 enum { PAIRS = 8 };
-/* Shares of the lead over a constant prediction: a gain that is worth keeping, that of a steep window, and a negligible one. */
-static const double KEPT_GAIN = 0.1, STEEP_GAIN = 0.05, IDLE_GAIN = 2e-3;
+/* A point gives no pair if the loss rises by this multiple of that of a constant prediction. */
+enum { RISE_MAX = 8 };
+/* Shares of the lead over a constant prediction: a gain that is worth keeping, a steep one of two windows, and a negligible one. */
+static const double KEPT_GAIN = 0.1, STEEP_GAIN = 0.03, IDLE_GAIN = 2e-3;
 /* The least curvature that is expected without a penalty, in the scaled variables, where a column has about 1. */
 static const double FLATTEST = 1e-7;
 /* Separable classes excuse at most this share of the lead (is_worth_keeping). */
@@ -30,8 +32,8 @@ struct p2pi_lbfgs_finish {
     double first_value, value; /* f at these points */
     double constant, weight;   /* f of a constant prediction, and the weight of the sites that were scored */
     double rows;               /* of all sites, for a classifier; otherwise 0 */
-    double earlier[WINDOW];    /* `value` before each of the latest steps */
-    double scale, step;        /* the initial matrix, and the share of the quasi-Newton step */
+    double earlier[P2PI_FINISH_SUMS_MAX]; /* `value` before each step */
+    double scale, step;                   /* the initial matrix, and the share of the quasi-Newton step */
     unsigned steps;
     bool has_gradient, is_untrained;
     p2pi_pairs_head head;
@@ -124,9 +126,9 @@ take_point(const p2pi_judge *self)
         p2p_vec_zero(f->g);
     p2pi_add(f->change, -1, f->g);
     if (f->has_gradient) {
-        f->earlier[f->steps++ % WINDOW] = f->value;
+        f->earlier[f->steps++] = f->value;
         /* Far beyond the minimum of an exponential loss, the curvature would stall all further steps. */
-        if (value - f->value < WINDOW * fabs(f->constant) && p2pi_pairs_add(&f->pairs, f->move, f->change))
+        if (value - f->value < RISE_MAX * fabs(f->constant) && p2pi_pairs_add(&f->pairs, f->move, f->change))
             f->scale = p2pi_inner(f->move, f->change) / p2pi_inner(f->change, f->change);
         if (!(value <= f->value)) {
             f->step /= 4;
@@ -213,9 +215,9 @@ lead_of(const p2pi_lbfgs_finish *f)
 }
 
 static double
-recent_gain(const p2pi_lbfgs_finish *f)
+recent_gain(const p2pi_lbfgs_finish *f, unsigned steps)
 {
-    return f->earlier[f->steps % WINDOW] - f->value;
+    return f->earlier[f->steps - steps] - f->value;
 }
 
 /* Further steps would only make the model too confident. */
@@ -263,7 +265,7 @@ has_hope(const p2pi_judge *self)
 
     if (separates_classes(f) || !(possible_gain(self) > fmax(lacking, IDLE_GAIN * lead_of(f))))
         return false;
-    return f->steps < TRIAL_STEPS || recent_gain(f) > fmin(lacking / windows, gain / 2);
+    return f->steps < TRIAL_STEPS || recent_gain(f, WINDOW) > fmin(lacking / windows, gain / 2);
 }
 
 /* The losses of other sites do not compare with the scores, so the steps then end. */
@@ -277,7 +279,7 @@ p2pi_lbfgs_finish_conclude(p2pi_judge *self, p2pi_judgement *j)
         take_point(self);
         find_slope(self);
         if (f->steps >= P2PI_FINISH_SUMS_MAX)
-            f->is_untrained = !separates_classes(f) && recent_gain(f) > STEEP_GAIN * lead_of(f);
+            f->is_untrained = !separates_classes(f) && recent_gain(f, 2 * WINDOW) > STEEP_GAIN * lead_of(f);
         else if (has_hope(self) && take_step(self))
             return;
     }
