@@ -268,6 +268,24 @@ def test_many_independent_columns_keep_the_model_of_sgd(rows):
     assert result.verdict.success and np.array_equal(result.x, plain.x)
 
 
+@pytest.mark.parametrize("rows", [250, 500, 1000])
+def test_the_steps_with_all_rows_do_not_fit_noise(rows):
+    rng = np.random.default_rng(0)
+    X = 0.1 * rng.normal(size=(rows, 300)) + rng.normal(size=(rows, 1))
+    y = 1.0 * (rng.random(rows) < logistic(X[:, 0]))
+    result, plain = (p2popt.fit(X, y, "logistic", NODES, batch=BATCH, tolerance=t) for t in (None, 0))
+    assert result.verdict.success and np.array_equal(result.x, plain.x)
+
+
+def test_a_strong_predictor_does_not_hide_the_others():
+    rng = np.random.default_rng(0)
+    own = rng.normal(size=(2000, 300))
+    X = 0.1 * own + rng.normal(size=(2000, 1))
+    y = 10 * X.mean(1) + own @ np.tile([1, -1], 150) / 9 + 0.5 * rng.normal(size=2000)
+    result = p2popt.fit(X, y, "least-squares", NODES, batch=BATCH)
+    assert result.verdict.success and np.mean((result.model.predict(X) - y) ** 2) < 0.25
+
+
 def test_a_batch_of_one_row_ends_near_the_minimum():
     result, error = fit_built_in(*correlated_table(), "least-squares", nodes=2, batch=1)
     assert result.verdict.success and error < 0.03

@@ -17,11 +17,13 @@ enum { WINDOW = 8 };
 enum { PAIRS = 8 };
 /* A point gives no pair if the loss rises by this multiple of that of a constant prediction. */
 enum { RISE_MAX = 8 };
-/* Shares of the lead over a constant prediction: a gain that is worth keeping, a steep one of two windows, and a negligible one. */
+/* Shares of unit_of: a gain that is worth keeping, a steep one of two windows, and a negligible one. */
 static const double KEPT_GAIN = 0.1, STEEP_GAIN = 0.03, IDLE_GAIN = 2e-3;
 /* The least curvature that is expected without a penalty, in the scaled variables, where a column has about 1. */
 static const double FLATTEST = 1e-7;
-/* Separable classes excuse at most this share of the lead (is_worth_keeping). */
+/* That unit is at least this share of the lead over a constant prediction. */
+static const double UNIT_MIN = 0.01;
+/* With a penalty, separable classes excuse at most this share of the lead (gain_by_chance). */
 static const double OVERFITTED_GAIN = 0.5;
 
 /* The vectors of doubles are in the scaled and centred variables (scales.h). */
@@ -214,6 +216,21 @@ lead_of(const p2pi_lbfgs_finish *f)
     return fmax(f->constant, f->first_value) - f->value;
 }
 
+static bool
+has_residuals(const p2pi_judge *self)
+{
+    return self->problem->labels.loss == P2PI_SQUARES || self->problem->labels.loss == P2PI_HUBER;
+}
+
+/* One strong predictor gives a regression so large a lead that it would hide all other gains. */
+static double
+unit_of(const p2pi_judge *self)
+{
+    const p2pi_lbfgs_finish *f = self->lbfgs_finish;
+
+    return has_residuals(self) ? p2pi_clip(f->first_value, UNIT_MIN * lead_of(f), lead_of(f)) : lead_of(f);
+}
+
 static double
 recent_gain(const p2pi_lbfgs_finish *f, unsigned steps)
 {
@@ -228,15 +245,30 @@ separates_classes(const p2pi_lbfgs_finish *f)
 }
 
 /*
- * Few rows are separable by chance. The gain must then exceed what the parameters can gain from noise, which Akaike's
- * criterion puts at one nat for each. Test: test_many_independent_columns_keep_the_model_of_sgd.
+ * Returns the gain that the steps would lose again on new rows, by Akaike's criterion for small samples or, for
+ * residuals, by generalised cross-validation. A penalty prevents most of that loss, unless the classes are separable.
+ * Tests: test_many_independent_columns_keep_the_model_of_sgd, test_the_steps_with_all_rows_do_not_fit_noise.
  */
-static bool
-is_worth_keeping(const p2pi_lbfgs_finish *f)
+static double
+gain_by_chance(const p2pi_judge *self)
 {
-    const double by_chance = separates_classes(f) ? (double)f->x.dim / f->rows : 0, lead = lead_of(f);
+    const p2pi_lbfgs_finish *f = self->lbfgs_finish;
+    const double dim = (double)self->dim, rows = f->rows > 0 ? f->rows : (double)self->problem->shards.total;
 
-    return f->first_value - f->value > p2pi_clip(by_chance, KEPT_GAIN * lead, OVERFITTED_GAIN * lead);
+    if (self->problem->has_penalty || rows == 0)
+        return separates_classes(f) ? fmin(dim / rows, OVERFITTED_GAIN * lead_of(f)) : 0;
+    if (rows <= dim)
+        return INFINITY;
+    return has_residuals(self) ? f->first_value * (1 - pow(1 - dim / rows, 2)) : dim / (rows - dim);
+}
+
+/* Returns what the steps must still gain before they are kept. */
+static double
+lacking_gain(const p2pi_judge *self)
+{
+    const p2pi_lbfgs_finish *f = self->lbfgs_finish;
+
+    return fmax(KEPT_GAIN * unit_of(self), gain_by_chance(self)) - (f->first_value - f->value);
 }
 
 /* Returns the most that the slope in f->move can gain. */
@@ -260,12 +292,23 @@ static bool
 has_hope(const p2pi_judge *self)
 {
     const p2pi_lbfgs_finish *f = self->lbfgs_finish;
-    const double gain = f->first_value - f->value, lacking = KEPT_GAIN * lead_of(f) - gain;
+    const double gain = f->first_value - f->value, lacking = KEPT_GAIN * unit_of(self) - gain;
     const double windows = (double)(P2PI_FINISH_SUMS_MAX - f->steps) / WINDOW;
 
-    if (separates_classes(f) || !(possible_gain(self) > fmax(lacking, IDLE_GAIN * lead_of(f))))
+    if (separates_classes(f) || !(possible_gain(self) > fmax(lacking_gain(self), IDLE_GAIN * unit_of(self))))
         return false;
     return f->steps < TRIAL_STEPS || recent_gain(f, WINDOW) > fmin(lacking / windows, gain / 2);
+}
+
+/* Returns true if the loss still falls so steeply that as many steps again would be worth keeping. */
+static bool
+is_unfinished(const p2pi_judge *self)
+{
+    const p2pi_lbfgs_finish *f = self->lbfgs_finish;
+    const double fall = recent_gain(f, 2 * WINDOW);
+
+    return !separates_classes(f) && fall > STEEP_GAIN * unit_of(self) &&
+           fall * f->steps / (2 * WINDOW) > lacking_gain(self);
 }
 
 /* The losses of other sites do not compare with the scores, so the steps then end. */
@@ -279,10 +322,10 @@ p2pi_lbfgs_finish_conclude(p2pi_judge *self, p2pi_judgement *j)
         take_point(self);
         find_slope(self);
         if (f->steps >= P2PI_FINISH_SUMS_MAX)
-            f->is_untrained = !separates_classes(f) && recent_gain(f, 2 * WINDOW) > STEEP_GAIN * lead_of(f);
+            f->is_untrained = is_unfinished(self);
         else if (has_hope(self) && take_step(self))
             return;
     }
-    p2p_vec_copy(self->sum, p2p_view_of(f->has_gradient && is_worth_keeping(f) ? f->x : f->first));
+    p2p_vec_copy(self->sum, p2p_view_of(f->has_gradient && lacking_gain(self) < 0 ? f->x : f->first));
     self->s->request.is_auxiliary = false;
 }
