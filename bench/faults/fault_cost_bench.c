@@ -34,7 +34,7 @@ typedef struct {
 static const fault_setting settings[] = {
     { .name = "no fault" },
     { "six mixed faults", .links = { .churn = 6, .churn_every = 1, .churn_for = 1 } },
-    { "link cut one way", .links = { .cut = 2, .one_way = 1 } },
+    { "link cut one way", .links = { .cut = 1, .one_way = 1 } },
     { "a restart each second", .crashes = 1 },
     { "node 100 times slower", .links = { .slow = 100 } },
     { "slower node, timeout", "auto", .links = { .slow = 100 } },
@@ -102,7 +102,7 @@ run_to_verdict(p2pi_sim_run *run, size_t nodes, uint64_t seed, double crashes, d
 {
     p2p_random random = p2p_random_open(seed, 0, 0, P2P_STREAM_CHANNEL);
     double *back_at = calloc(2 * nodes, sizeof *back_at), *bytes = back_at + nodes;
-    double crash_at = crashes > 0 ? 2 : INFINITY, looked_at = 0;
+    double crash_at = crashes > 0 ? 1 : INFINITY, looked_at = 0;
     fault_cost cost = { 0 };
 
     if (back_at == NULL)
