@@ -183,3 +183,13 @@ def test_no_cycle_drifts_uphill_from_a_minimum(method, seed):
         warnings.simplefilter("ignore")
         result = p2popt.minimize(sites, start, jac=True, dtype="f32", bounds=bounds, rounds=1200, method=method)
     assert pair(result.x, 0)[0] <= 1.01 * pair(start, 0)[0]
+
+
+@pytest.mark.slow
+def test_a_large_model_is_checked_soon_after_its_hand_over():
+    sparse, rng, size = pytest.importorskip("scipy.sparse"), np.random.default_rng(0), 3000
+    levels = (rng.zipf(1.2, (size, 6)) - 1) % size + size * np.arange(6)
+    rows = sparse.csr_matrix((np.ones(levels.size), levels.ravel(), 6 * np.arange(size + 1)), (size, 6 * size))
+    labels = 1.0 * (rng.random(size) < 1 / (1 + np.exp(2 - rows @ rng.normal(size=6 * size) / 2)))
+    verdict = p2popt.fit(rows, labels, "logistic:lambda=1e-7,intercept=yes", 4).verdict
+    assert verdict.success and verdict.rounds < 1200

@@ -23,6 +23,18 @@ enum { HURRY_DIVISOR = 8 };
 enum { LONG_CYCLE = 64, CYCLES_LEFT_MIN = 8 };
 
 /*
+ * The first check after a hand-over begins at once, and the method sends empty messages until it ends. A bit for each
+ * entry is a better guess. Test: test_a_large_model_is_checked_soon_after_its_hand_over.
+ */
+static double
+bytes_of_hop(const p2pi_judge *self)
+{
+    const double bits = (double)self->facts.bits / (double)self->facts.hops;
+
+    return (double)self->round_overhead + (self->facts.has_handed_over ? fmax(bits, (double)self->dim) : bits) / 8;
+}
+
+/*
  * Returns the hops until the next check. The delay depends on the cost of a check, expressed in hops of the method:
  * the larger of its communication (a few full vectors) and its computation (a pass over all samples). A strong
  * convexity constant that holds only within a radius also requires a Hessian. That cost is ignored if the method
@@ -36,7 +48,7 @@ p2pi_check_next_delay(const p2pi_judge *self)
     const double of_matrix = p2pi_check_wants_curvature(self) && !(self->flags & P2PI_CHECKS_CYCLES)
                                  ? (double)p2pi_precond_bytes(self->dim, true)
                                  : 0;
-    const double sending = (bytes + of_matrix) / ((double)self->round_overhead + (double)self->facts.bits / 8 / hops);
+    const double sending = (bytes + of_matrix) / bytes_of_hop(self);
     const double gradients =
         isnormal(self->s->evidence.radius) && sending > 1 ? (double)self->dim / COLUMNS_PER_GRADIENT : 0;
     const double computing =
