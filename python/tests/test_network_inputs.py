@@ -6,7 +6,6 @@ import subprocess
 
 import numpy as np
 import pytest
-import scipy.sparse
 from processes import PATIENCE, free_ports
 from stored import command, succeed
 
@@ -49,10 +48,15 @@ def write(path, rows):
             file.write(f"{y},{a},{b},{c}\n" if path.endswith(".csv") else f"{y} 1:{a} 2:{b} 3:{c}\n")
 
 
-@pytest.mark.parametrize("form", [np.asarray, scipy.sparse.csr_matrix])
 @pytest.mark.parametrize("name", TABLES)
-def test_fit_accepts_raw_columns(name, form):
-    result = fit(form(TABLES[name]))
+def test_fit_accepts_raw_columns(name):
+    result = fit(TABLES[name])
+    assert result.verdict.success and accuracy(result.model, TABLES[name]) > ACCURACY
+
+
+@pytest.mark.parametrize("name", TABLES)
+def test_fit_accepts_raw_columns_in_a_sparse_matrix(name):
+    result = fit(pytest.importorskip("scipy.sparse").csr_matrix(TABLES[name]))
     assert result.verdict.success and accuracy(result.model, TABLES[name]) > ACCURACY
 
 
