@@ -136,6 +136,8 @@ REQUIRED += [781469, 780741]
 REQUIRED += [781893, 781479]
 # The usual step of finite differences is far too long for a variable in tiny units.
 REQUIRED += [FIRST_DECEPTIVE_SEED + 131]
+# With NumPy's kernels for AVX-512, a Newton step leaps along a ray to where rounding hides its slope.
+SAMPLE += [570981]
 SAMPLE += REQUIRED
 # The name, the loss and its slope, as functions of the scores and the labels.
 LOSSES = [

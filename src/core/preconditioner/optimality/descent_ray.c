@@ -74,9 +74,12 @@ p2pi_descent_ray_follow(p2pi_descent_ray *self, const p2pi_measurement *m, const
 {
     const p2pi_ray_point now = measure_displacement(m, next, start);
     const double rounding = m->sums->head.precision * now.length;
-    /* Without a Hessian, a probe can overshoot the limit. The slope there is noise, which refutes nothing. */
-    const bool has_overshot =
-        self->evidence == P2PI_RAY_IS_LIKELY && !next->head->has_matrix && self->first.slope <= rounding;
+    /*
+     * A step can overshoot the limit. The slope there is noise, which refutes nothing (seed 570981). A Hessian may
+     * however hit a minimum exactly, where the gradient has too few digits to show its precision.
+     */
+    const double limit = next->head->has_matrix ? p2p_dtype_epsilon(m->problem->type) * now.length : rounding;
+    const bool has_overshot = self->evidence == P2PI_RAY_IS_LIKELY && self->first.slope <= limit;
 
     self->evidence = P2PI_NO_RAY;
     if (!has_overshot && !(self->first.slope > 0 && now.slope >= SLOPE_SHARE * self->first.slope)) {
