@@ -207,6 +207,32 @@ START_TEST(fresh_nodes_wait_for_one_that_has_gone_again)
 END_TEST
 
 static int
+lose_first_hellos(void *user, uint32_t from, uint32_t to, p2pi_packet *packet, double *delay)
+{
+    (void)user, (void)packet, (void)delay;
+    return from != 2 || to != 0 || now() > 1;
+}
+
+/*
+ * Node 2 has all offers, and withdraws its own before node 0 has heard it. Only that node then waits for the first
+ * agreement, and the others for the second, which a given step size needs.
+ */
+START_TEST(a_root_that_has_missed_an_offer_gets_the_reports)
+{
+    begin(KEYS("topology=complete", "method=sgd:step=0.5", "connect-timeout=1h"));
+    p2pi_sim_set_fate(p2pi_sim_run_network(run), lose_first_hellos, NULL);
+    p2pi_sim_run_kill(run, 2);
+    p2pi_sim_run_kill(run, 0);
+    pass_seconds(0.5);
+    ck_ok(p2pi_sim_run_revive(run, 2));
+    ck_ok(p2pi_sim_run_revive(run, 0));
+    pass_seconds(30);
+    for (size_t rank = 0; rank < NODES; rank++)
+        ck_with_log(&out, look(rank).started, "node %zu has not begun", rank);
+}
+END_TEST
+
+static int
 fail_to_send(p2pi_link *link, size_t neighbour, p2pi_packet *packet)
 {
     (void)link, (void)neighbour, (void)packet;
@@ -431,6 +457,7 @@ startup_suite(void)
     tcase_add_loop_test(tc, one_node_that_is_not_fresh_brings_back_the_agreement, 0, 2);
     tcase_add_loop_test(tc, a_fresh_node_keeps_the_vectors_that_precede_its_last_hello, 0, 2);
     tcase_add_test(tc, fresh_nodes_wait_for_one_that_has_gone_again);
+    tcase_add_test(tc, a_root_that_has_missed_an_offer_gets_the_reports);
     tcase_add_test(tc, a_late_connection_costs_no_retransmission);
     tcase_add_test(tc, the_first_vector_does_not_overtake_the_agreement);
     tcase_add_test(tc, a_node_that_cannot_begin_ends_the_others_with_its_reason);
