@@ -541,7 +541,6 @@ def train_with_clipping(swarm, rank, view):
     return model, optimizer
 
 
-# Torch counts the writes through the second view, but not through the first.
 VIEWS = pytest.mark.parametrize("view", [lambda p: p.data, lambda p: p.detach()], ids=["data", "detach"])
 
 
@@ -560,8 +559,8 @@ def test_weights_that_are_clipped_after_each_step_end_equal(view):
 def test_restored_weights_stay_although_the_script_clips(view):
     def node(swarm, rank):
         model, optimizer = train_with_clipping(swarm, rank, view)
-        model.load_state_dict({name: torch.full_like(t, rank) for name, t in model.state_dict().items()})
+        model.load_state_dict({name: torch.full_like(t, 1 + rank) for name, t in model.state_dict().items()})
         optimizer.leave()
         return flat(model)
 
-    assert all((weights == rank).all() for rank, weights in enumerate(p2popt.simulate(2).run(node)))
+    assert all((weights == 1 + rank).all() for rank, weights in enumerate(p2popt.simulate(2).run(node)))
