@@ -38,6 +38,7 @@ quick long valgrind bench claims:
 
 # valgrind runs some of their programs again, and writes the same logs.
 valgrind: $(filter quick,$(MAKECMDGOALS))
+valgrind: export PATH := $(CURDIR)/valgrind/bin:$(PATH)
 long: $(filter valgrind,$(MAKECMDGOALS))
 
 abi:
