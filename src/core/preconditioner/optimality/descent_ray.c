@@ -26,6 +26,8 @@ static const double POSSIBLE_GROWTH = 64, LIKELY_GROWTH = 1e6;
 static const double REACH_MIN = 1e3;
 /* A slope below this multiple of the effect of rounding errors is unreliable. They too can make x drift. */
 enum { ROUNDING_MARGIN = 16 };
+/* With a Hessian, lines through Unix times are still solved this far beyond the length at which they hide the slope. */
+enum { HESSIAN_REACH = 8 };
 
 typedef struct {
     const p2p_problem *problem;
@@ -76,9 +78,10 @@ p2pi_descent_ray_follow(p2pi_descent_ray *self, const p2pi_measurement *m, const
     const double rounding = m->sums->head.precision * now.length;
     /*
      * A step can overshoot the limit. The slope there is noise, which refutes nothing (seed 570981). A Hessian may
-     * however hit a minimum exactly, where the gradient has too few digits to show its precision.
+     * however hit a minimum, where the gradient has too few digits to show its precision.
      */
-    const double limit = next->head->has_matrix ? p2p_dtype_epsilon(m->problem->type) * now.length : rounding;
+    const double limit =
+        next->head->has_matrix ? p2p_dtype_epsilon(m->problem->type) * now.length / HESSIAN_REACH : rounding;
     const bool has_overshot = self->evidence == P2PI_RAY_IS_LIKELY && self->first.slope <= limit;
 
     self->evidence = P2PI_NO_RAY;
