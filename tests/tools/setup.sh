@@ -165,9 +165,9 @@ cp /bin/true "$work/tree/tools/make-wheel"
 echo 'echo "ok 1 - a"' >"$work/tree/tests/wheel/wheel.sh"
 chmod +x "$work/tree/tests/wheel/wheel.sh"
 try tools/setup check-all
-check "check-all installs torch and zig from conda-forge, once" "$status $last: ${done#*,lint,}" \
+check "check-all installs torch, valgrind and zig from conda-forge, once" "$status $last: ${done#*,lint,}" \
     "0 16 passed, 0 failed: micromamba --override-channels -c conda-forge pytorch-cpu,\
-micromamba --override-channels -c conda-forge zig=0.15"
+micromamba --override-channels -c conda-forge valgrind,micromamba --override-channels -c conda-forge zig=0.15"
 check "and names each skipped test" "$(echo "$said" | grep 'frameworks: skipped')" "frameworks: skipped b: no GPU"
 check "and counts it" "$(echo "$said" | grep -c '^== frameworks: 1 passed, 0 failed, 1 skipped, ')" 1
 rm -r "$work/tree/build/conda-forge"
