@@ -487,6 +487,15 @@ p2pi_lbfgs_verdict_needs_checks(const p2pi_lbfgs_verdict *self)
     return p->is_exhausted || p->may_hide_valley || p->growth > GROWTH_MAX || meets_declared_bound(self);
 }
 
+/* Empty or repeated columns make a table look wide, but only a really wide one fits all its rows. Test: seed 681253. */
+static bool
+interpolates(const p2pi_lbfgs_verdict *self)
+{
+    static const double FITTED_SHARE = 0.1;
+
+    return self->problem->is_wide && !(objective_of(self) > FITTED_SHARE * self->model->head->largest_value);
+}
+
 /*
  * The checks recognise a ray, or a false convexity, only by the way from x_0. They would also pass a very flat or small entry
  * too early if it were the only one left to move. A wide table has many optima, and any drift among them spoils the
@@ -502,7 +511,7 @@ p2pi_lbfgs_verdict_start_of_checks(const p2pi_lbfgs_verdict *self)
     const bool is_far = p->lacks_bound && self->model->head->size > DRIFT_MAX * p->largest_slope;
 
     if (p2pi_problem_is_built_in(self->problem)) {
-        const bool has_drifted = self->problem->is_wide || (is_far && !(objective_of(self) < p->usual_least));
+        const bool has_drifted = interpolates(self) || (is_far && !(objective_of(self) < p->usual_least));
 
         return p2p_view_of(has_drifted ? self->model->start : self->model->b);
     }
