@@ -138,11 +138,12 @@ invert(const p2pi_sketched_inverse *self, size_t count, p2p_vec v, p2p_vec out)
 }
 
 /*
- * Choose the positions of the free entries in a shorter vector, and return its length. Each entry keeps its accumulator
- * of sum.h and its turn there, so products do not depend on the packing. Unused positions have the source GAP.
+ * A lasso has few free entries, so W leaves out the others. Choose their positions in a shorter vector, and return its
+ * length. Each entry keeps its accumulator of sum.h and its turn there, so products do not depend on the packing. Unused
+ * positions have the source GAP.
  */
 static size_t
-pack_free_entries(p2pi_sketched_inverse *self)
+place_free_entries(const p2pi_sketched_inverse *self)
 {
     const double *is_free = self->is_free.data;
     size_t used[P2PI_SUM_LANES] = { 0 }, length = 0;
@@ -161,44 +162,43 @@ pack_free_entries(p2pi_sketched_inverse *self)
     return length;
 }
 
-/* The last column comes first, because each one grows into the place of later ones. */
+/* Copy the free entries of v to their positions in `packed`, which may be the start of v. */
 static void
-unpack_factors(p2pi_sketched_inverse *self, size_t length)
+pack(const p2pi_sketched_inverse *self, const double *v, p2p_vec packed)
 {
-    double *packed = self->work.data;
-
-    for (size_t j = self->head->columns; j-- > 0;) {
-        const p2p_vec w = p2pi_nth(self->factors, j);
-
-        p2pi_assign(vec(length, packed), p2pi_nth(vec(length, self->factors.data), j));
-        p2p_vec_zero(w);
-        for (size_t i = 0; i < length; i++)
-            if (self->sources[i] != GAP)
-                p2pi_doubles_of(w)[self->sources[i]] = packed[i];
-    }
+    for (size_t i = 0; i < packed.dim; i++)
+        p2pi_doubles_of(packed)[i] = self->sources[i] != GAP ? v[self->sources[i]] : 0;
 }
 
-/*
- * Each column of V is one Sherman-Morrison update. A lasso repeats this in most trips, but has few free entries, so the
- * others are left out.
- */
+/* Each column of V is one Sherman-Morrison update. */
 void
 p2pi_inverse_factorise(p2pi_sketched_inverse *self)
 {
     if (self->head->columns == 0)
         return;
-    const p2p_vec u = vec(pack_free_entries(self), self->work.data);
+    const p2p_vec u = vec(place_free_entries(self), self->work.data);
 
     for (size_t j = 0; j < self->head->columns; j++) {
         const p2p_vec w = p2pi_nth(vec(u.dim, self->factors.data), j);
-        const double *column = p2pi_nth(self->columns, j).data;
 
-        for (size_t i = 0; i < u.dim; i++)
-            p2pi_doubles_of(u)[i] = self->sources[i] != GAP ? column[self->sources[i]] : 0;
+        pack(self, p2pi_nth(self->columns, j).data, u);
         invert(self, j, u, w);
         p2p_vec_scale(w, 1 / sqrt(1 + fabs(p2pi_inner(w, u))));
     }
-    unpack_factors(self, u.dim);
+}
+
+/* v = (I / c - W W') v on the free entries, and 0 on the others. */
+static void
+invert_free_entries(const p2pi_sketched_inverse *self, p2p_vec v)
+{
+    const p2p_vec packed = vec(place_free_entries(self), v.data), image = vec(packed.dim, self->work.data);
+
+    pack(self, v.data, packed);
+    invert(self, self->head->columns, packed, image);
+    p2p_vec_zero(v);
+    for (size_t i = 0; i < image.dim; i++)
+        if (self->sources[i] != GAP)
+            p2pi_doubles_of(v)[self->sources[i]] = p2pi_doubles_of(image)[i];
 }
 
 void
@@ -206,10 +206,13 @@ p2pi_inverse_apply(const void *inverse, p2p_vec v)
 {
     const p2pi_sketched_inverse *self = inverse;
 
-    p2pi_assign(self->work, v);
-    multiply(self->work, self->t);
-    multiply(self->work, self->is_free);
-    invert(self, self->head->columns, self->work, v);
+    multiply(v, self->t);
+    if (self->head->columns > 0)
+        invert_free_entries(self, v);
+    else {
+        multiply(v, self->is_free);
+        p2p_vec_scale(v, 1 / self->head->level);
+    }
     multiply(v, self->t);
     p2p_vec_scale(v, self->head->gamma);
 }
@@ -218,10 +221,11 @@ double
 p2pi_inverse_trace(const p2pi_sketched_inverse *self)
 {
     const p2pi_inverse_head *h = self->head;
+    const p2p_vec w = vec(h->columns > 0 ? place_free_entries(self) : 0, self->factors.data);
     double trace = p2pi_inner(self->is_free, self->is_free) / h->level;
 
     for (size_t j = 0; j < h->columns; j++)
-        trace -= p2pi_inner(p2pi_nth(self->factors, j), p2pi_nth(self->factors, j));
+        trace -= p2pi_inner(p2pi_nth(w, j), p2pi_nth(w, j));
     return h->gamma * fmax(trace, TRACE_SHARE_MIN / h->level);
 }
 

@@ -22,7 +22,7 @@ typedef struct {
     p2pi_inverse_head *head;
     p2p_vec t, diagonal;      /* the scales in use, and the estimate of their squares */
     p2p_vec is_free;          /* 0 or 1. The owner sets it, and then calls p2pi_inverse_factorise */
-    p2p_vec columns, factors; /* V, and W with (V V' + c I)^-1 = I / c - W W' */
+    p2p_vec columns, factors; /* V, and W with (V V' + c I)^-1 = I / c - W W', packed to the free entries */
     p2p_vec work;
     size_t *sources; /* scratch: the entry at each position of a packed vector */
 } p2pi_sketched_inverse;
