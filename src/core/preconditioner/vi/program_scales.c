@@ -10,6 +10,7 @@
 
 #include "core/base/keep_alive.h"
 #include "core/base/numeric/double_vectors.h"
+#include "core/base/numeric/inline_math.h"
 
 #include <float.h>
 #include <math.h>
@@ -59,7 +60,7 @@ row_norms(const p2pi_jacobian_sums *sums, double weight, p2pi_row_norm norm, con
     for (const p2pi_nonzero *e = sums->entries; e < sums->entries + sums->count; e++) {
         const double size = scaled_size(*e, weight, t);
 
-        out[e->row] = norm == P2PI_ROW_SUMS ? out[e->row] + size : fmax(out[e->row], size);
+        out[e->row] = norm == P2PI_ROW_SUMS ? out[e->row] + size : p2pi_fmax(out[e->row], size);
     }
 }
 
@@ -192,8 +193,11 @@ misfit(const log_fit *fit, const fit_term *a)
 static void
 reweight(const log_fit *fit)
 {
-    for (fit_term *a = fit->terms; a < fit->end; a++)
-        a->weight = a->importance / (1 + pow(misfit(fit, a) / USUAL_MISFIT, 2));
+    for (fit_term *a = fit->terms; a < fit->end; a++) {
+        const double ratio = misfit(fit, a) / USUAL_MISFIT;
+
+        a->weight = a->importance / (1 + ratio * ratio);
+    }
 }
 
 /* Least squares for e alone. */

@@ -10,6 +10,7 @@
 #include "core/preconditioner/vi/row_norm_probes.h"
 
 #include "core/base/numeric/double_vectors.h"
+#include "core/base/numeric/inline_math.h"
 #include "core/problem/residual.h"
 
 #include <float.h>
@@ -71,8 +72,11 @@ set_projection_steps(const p2pi_row_norm_probes *self)
 {
     const double longest = fmax(p2p_vec_norminf(view(self->problem->dim, self->reach)), DBL_MIN);
 
-    for (size_t k = 0; k < self->problem->dim; k++)
-        self->steps[k] = (double)FLT_MIN * pow(fmax(self->reach[k] / longest, RATIO_MIN), 2);
+    for (size_t k = 0; k < self->problem->dim; k++) {
+        const double ratio = p2pi_fmax(self->reach[k] / longest, RATIO_MIN);
+
+        self->steps[k] = (double)FLT_MIN * (ratio * ratio);
+    }
 }
 
 p2p_status
