@@ -72,6 +72,7 @@ class InProcessCall:
         self._objectives, self._observer, self._x = objectives, observer, x0.copy()
         self._cancel, self._error = ffi.new("int *"), None
         self._is_on_walk = ffi.new("int *")
+        self._arrays: dict[Any, np.ndarray] = {}  # by their address
         self.rank = 0
         self.ends: dict[int, str] = {}  # why each node with a result has ended
 
@@ -118,7 +119,10 @@ class InProcessCall:
         self._error, self._cancel[0] = self._error or error.with_traceback(traceback), 1
 
     def _array(self, doubles: Any) -> np.ndarray:
-        return np.frombuffer(ffi.buffer(doubles, self._x.nbytes))
+        """The nodes reuse a few vectors, and wrapping one takes as long as a small function."""
+        if (array := self._arrays.get(doubles)) is None:
+            array = self._arrays[doubles] = np.frombuffer(ffi.buffer(doubles, self._x.nbytes))
+        return array
 
     def _evaluate(self, function: Callable[[np.ndarray], Any], rank: int, x: Any) -> Any:
         try:
