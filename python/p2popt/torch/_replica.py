@@ -34,7 +34,8 @@ _HEAD = struct.Struct("<II")
 _USUAL_STEPS = 4  # in a round of acold, as P2PI_USUAL_LOCAL_STEPS
 _UNCORRECTED = (
     "the default method cannot correct {} for differences between the nodes' data, so its result would be biased: use "
-    "SGD, Adam, AdamW, NAdam, Adagrad or uncentred RMSprop, or DataParallel. For IID data, set method='cold'"
+    "SGD, Adam, AdamW, NAdam, Adagrad or uncentred RMSprop, or DataParallel. For IID data, pass "
+    "swarm.replace(method='cold')"
 )
 _BIASED = (
     "the nodes average the updates of %s, not its gradients. If their data differ, the result is biased and can be "
