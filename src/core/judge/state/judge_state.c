@@ -9,6 +9,7 @@
 #include "core/preconditioner/variables/sketch_prox.h"
 #include "core/problem/local_evidence.h"
 #include "core/swarm/round_limit.h"
+#include "core/swarm/spec_families.h"
 
 #include <math.h>
 #include <p2popt/unstable/method_details.h>
@@ -336,4 +337,17 @@ p2pi_check_log(const p2pi_judge *self, p2p_log_level level, const char *format, 
     p2pi_vprint(line, sizeof line, format, args);
     va_end(args);
     self->log(self->user, level, line);
+}
+
+/*
+ * Only a consensus method preserves the sum of the inputs. Any other can agree on a wrong point, as after a lost
+ * message. Test: tests/cli/cases/run-wrong-average.
+ */
+bool
+p2pi_check_verifies_average(const p2pi_judge *self)
+{
+    const bool knows_input = p2pi_problem_is_built_in(self->problem) && !(self->flags & P2PI_CHECKS_APP_LOOP);
+
+    return (self->problem->flags & P2P_PROBLEM_CONSENSUS) && knows_input &&
+           !(p2pi_method_row(&self->values->method)->traits & P2P_METHOD_CONSENSUS);
 }

@@ -183,6 +183,9 @@ p2pi_check_is_local(const p2pi_judge *self)
     return self->local.x.dim > 0;
 }
 
+/** Returns true if the mean gradient is replaced by the mean of the inputs minus the evaluation point. */
+bool p2pi_check_verifies_average(const p2pi_judge *self);
+
 /** Returns true for the final check, which follows the rounds of a run with noisy gradients (kind_final.c). */
 static inline bool
 p2pi_check_is_final(const p2pi_judge *self)

@@ -75,6 +75,8 @@ p2pi_assess_bound(p2pi_judge *self, p2pi_assessment *a)
     P2P_TRY(
         p2pi_bound_at(self->problem, p2p_view_of(self->point), &s->evidence, p2p_view_of(self->sum), self->work, &b));
     P2P_TRY(try_penalty(self, &b));
+    if (p2pi_check_verifies_average(self)) /* the spread about the point becomes that about the true mean */
+        b.error += s->evidence.weight * pow(p2p_vec_norm2(p2p_view_of(self->sum)), 2);
     if (s->is_close && b.error > b.limit)
         return p2pi_assess_residual(self, a);
     /* The residual is needed only if the bound can be invalid or is unknown. */

@@ -69,7 +69,18 @@ p2pi_terms_are_random(const p2pi_judge *self)
     return self->sums.is_random;
 }
 
-/* If f is identically 0, the buffer stays zero. A non-finite gradient is no error, because the root can backtrack. */
+/* To verify an average, a site contributes its input minus the point, whose mean is the error of that point. */
+static p2p_status
+compute_gradient(p2pi_judge *self, p2p_view at)
+{
+    if (!p2pi_check_verifies_average(self))
+        return p2pi_problem_unchecked_grad(self->problem, at, NULL, 0, self->gradient);
+    P2P_TRY(p2p_problem_start(self->problem, self->gradient));
+    p2p_vec_axpy(self->gradient, -1, at);
+    return P2P_OK;
+}
+
+/* For any other f = 0, the buffer stays zero. A non-finite gradient is no error, because the root can backtrack. */
 static p2p_status
 compute_gradients(p2pi_judge *self, p2p_view x)
 {
@@ -77,8 +88,8 @@ compute_gradients(p2pi_judge *self, p2p_view x)
 
     while (self->sums.need != P2PI_NEEDS_NOTHING) {
         P2P_TRY(p2pi_check_sums_point(&self->sums, &at));
-        if (!p2pi_terms_are_free(self))
-            P2P_TRY(p2pi_problem_unchecked_grad(self->problem, at, NULL, 0, self->gradient));
+        if (!p2pi_terms_are_free(self) || p2pi_check_verifies_average(self))
+            P2P_TRY(compute_gradient(self, at));
         P2P_TRY(p2pi_check_sums_take(&self->sums, p2p_view_of(self->gradient), x));
     }
     return P2P_OK;
@@ -104,7 +115,7 @@ p2p_status
 p2pi_terms_gradient(p2pi_judge *self, p2p_view *g)
 {
     *g = p2p_view_of(self->gradient);
-    return p2pi_problem_unchecked_grad(self->problem, p2p_view_of(self->point), NULL, 0, self->gradient);
+    return compute_gradient(self, p2p_view_of(self->point));
 }
 
 p2p_status
