@@ -160,6 +160,17 @@ def test_an_inactive_ball_hides_no_valley(set, curvature, dtype):
     assert result.success and error < 0.02
 
 
+@pytest.mark.parametrize("curvatures", [[1e-10, 1e-13], [1e-10, 3e-12, 1e-13]])
+@pytest.mark.parametrize("seed", range(3))
+def test_a_valley_hides_no_flatter_one(curvatures, seed):
+    random = np.random.default_rng(seed)
+    basis = np.linalg.qr(random.normal(size=(8, 8)))[0]
+    hessian = basis * np.r_[curvatures, np.geomspace(0.1, 1, 8 - len(curvatures))] @ basis.T
+    best = basis @ np.linspace(3, 1, 8)
+    result = p2popt.minimize(None, np.zeros(8), jac=[lambda x: hessian @ (x - best)] * 2, set="ball:r=20")
+    assert result.success and np.abs(result.x - best).max() < 0.1
+
+
 def test_a_valley_is_followed_to_the_edge_of_a_ball():
     points = []
 

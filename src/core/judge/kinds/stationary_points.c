@@ -160,6 +160,7 @@ valley_demand(const p2pi_judge *self)
         .allowed = p2pi_clip(limits_excess ? 0 : LOOSE_FACTOR * sqrt(tolerance), VALLEY_ERROR, LOOSE_ERROR_MAX),
         .value = value,
         .gain_min = fmax(of_value, limits_excess ? tolerance : 0),
+        .separates = self->stationary->field != NULL, /* no Newton attempt or Hessian can do so */
     };
 }
 
@@ -355,7 +356,8 @@ continue_valley(p2pi_judge *self, p2pi_judgement *j)
     p2pi_stationary_points *s = self->stationary;
     const double value = self->s->evidence.value / self->s->evidence.weight;
     const bool is_suspect = self->type == P2P_F32 || p2pi_valley_search_is_suspect(s->valley);
-    const bool hurries = is_suspect ? !may_probe(self, SUSPECT_PROBES_MIN) : s->probes >= VALLEY_PROBES;
+    const unsigned least = SUSPECT_PROBES_MIN * p2pi_valley_search_floors(s->valley);
+    const bool hurries = is_suspect ? !may_probe(self, least) : s->probes >= VALLEY_PROBES;
     const p2pi_step_state state = advance_valley(self, value, hurries);
     const p2pi_valley_finding found = p2pi_valley_search_finding(s->valley);
 

@@ -21,6 +21,8 @@ static const double PROBE_SHARE = 0.125;
 static const double FLOOR_ERROR = 0.01;
 /* While |H u| is this many times too large, the way back survives so many measurements without progress. */
 enum { ROUGH_MARGIN = 8, SETBACKS_MAX = 2 };
+/* The way back cannot remove a direction with less curvature than this, even in doubles. */
+static const double RESOLUTION = 1e-9;
 /* Beginning again must shorten the displacement by this factor. */
 enum { SHORTENING_MIN = 8 };
 
@@ -36,7 +38,9 @@ begin_displacement(p2pi_valley_floor *self, double length)
     self->length = length;
     self->kept = 1;
     self->least = self->lowest = self->residual = INFINITY;
-    p2pi_step_at_random(self->space, self->demand.start, self->demand.number, self->direction);
+    self->is_returning = false;
+    self->is_conjugate = self->excluded == 0;
+    p2pi_step_at_random(self->space, self->demand.start, self->demand.number + self->excluded, self->direction);
     for (size_t k = 0; self->demand.flat != NULL && k < self->space->dim; k++)
         self->direction[k] = self->direction[k] != 0 ? self->demand.flat[k] : 0;
     self->demand.flat = NULL; /* it is only borrowed for the first displacement */
@@ -49,11 +53,10 @@ p2pi_valley_floor_begin(p2pi_valley_floor *self, const p2pi_step_space *space, p
     const size_t dim = space->dim;
 
     *self = (p2pi_valley_floor){ .space = space, .demand = demand };
-    double **const vectors[P2PI_FLOOR_VECTORS] = { &self->g,         &self->u,    &self->product,
-                                                   &self->direction, &self->move, &self->change,
-                                                   &self->along,     &self->base, &self->at_base };
+    double **const vectors[] = { &self->g,      &self->u,     &self->product, &self->direction, &self->move,
+                                 &self->change, &self->along, &self->base,    &self->at_base,   &self->earlier };
 
-    for (size_t i = 0; i < P2PI_FLOOR_VECTORS; i++)
+    for (size_t i = 0; i < sizeof vectors / sizeof *vectors; i++)
         *vectors[i] = memory + i * dim;
     if (demand.start.dim > 0)
         p2p_vec_convert(vec(dim, self->u), demand.start);
@@ -81,11 +84,15 @@ p2pi_valley_floor_probe(p2pi_valley_floor *self, p2p_vec out)
     p2p_vec_convert(vec(self->space->dim, self->base), p2p_view_of(out));
 }
 
-/* The error along the floor is at most the residual and its noise, divided by the curvature. */
+/*
+ * The error along the floor is at most the residual and its noise, divided by the curvature. A direction that the way
+ * back cannot remove counts too, because a flatter one may be mixed with it.
+ */
 bool
 p2pi_valley_floor_is_flat(const p2pi_valley_floor *self, double curvature)
 {
-    return curvature * self->allowed_step <= p2pi_step_slope(self->space, self->g) + self->epsilon * self->size;
+    return (self->demand.separates && curvature <= RESOLUTION) ||
+           curvature * self->allowed_step <= p2pi_step_slope(self->space, self->g) + self->epsilon * self->size;
 }
 
 /* This uses the polarisation identity. */
@@ -209,8 +216,8 @@ try_shorten(p2pi_valley_floor *self, double curvature)
  * lengthened and measured again, which also follows the kinks of a Hessian (seed 570897) and restarts conjugate
  * gradients that noise has stopped (seed 583331).
  */
-bool
-p2pi_valley_floor_take(p2pi_valley_floor *self, bool hurries)
+static bool
+continue_return(p2pi_valley_floor *self, bool hurries)
 {
     const size_t dim = self->space->dim;
     const bool is_measured = !self->is_returning;
@@ -248,4 +255,53 @@ p2pi_valley_floor_take(p2pi_valley_floor *self, bool hurries)
         set_floor(self, self->u);
     }
     return true;
+}
+
+/* ---- further floors */
+
+bool
+p2pi_valley_floor_exclude(p2pi_valley_floor *self)
+{
+    const size_t dim = self->space->dim;
+
+    if (self->excluded == P2PI_EXCLUDED_FLOORS_MAX)
+        return false;
+    double *v = self->earlier + 2 * dim * self->excluded++, *product = v + dim;
+
+    memcpy(v, self->along, dim * sizeof *v);
+    p2p_vec_sub(vec(dim, product), view(dim, self->change), view(dim, self->g));
+    p2p_vec_scale(vec(dim, product), 1 / dot(dim, v, product));
+    self->setbacks = 0;
+    begin_displacement(self, self->length);
+    return true;
+}
+
+/*
+ * Remove the earlier floors from this one, by Gram-Schmidt in the inner product of H. This must wait for the floor,
+ * because the steep directions would multiply the errors of H v. Returns true if enough remains for the way back to
+ * continue, which removes the steep directions from the remainder too.
+ */
+static bool
+conjugate(p2pi_valley_floor *self)
+{
+    const size_t dim = self->space->dim;
+
+    measure(self, self->along);
+    for (unsigned i = 0; i < self->excluded; i++) {
+        const double *v = self->earlier + 2 * dim * i;
+
+        p2p_vec_axpy(vec(dim, self->direction), -dot(dim, v + dim, self->direction), view(dim, v));
+    }
+    self->is_conjugate = true;
+    self->kept = length_of(self, self->direction);
+    self->least = self->residual = INFINITY;
+    return self->kept > p2pi_least_component(dim);
+}
+
+bool
+p2pi_valley_floor_take(p2pi_valley_floor *self, bool hurries)
+{
+    if (!continue_return(self, hurries))
+        return false;
+    return self->is_conjugate || !p2pi_valley_floor_is_flat(self, self->least) || !conjugate(self);
 }

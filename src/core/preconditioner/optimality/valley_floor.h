@@ -9,7 +9,9 @@
 
 #include "core/preconditioner/optimality/stationarity_test.h"
 
-enum { P2PI_FLOOR_VECTORS = 9 };
+/* So many floors can be excluded from later searches. Chosen empirically. */
+enum { P2PI_EXCLUDED_FLOORS_MAX = 4 };
+enum { P2PI_FLOOR_VECTORS = 9 + 2 * P2PI_EXCLUDED_FLOORS_MAX };
 
 typedef struct {
     p2p_view start;     /* x_0; empty: 0 */
@@ -18,6 +20,7 @@ typedef struct {
     double allowed;     /* the largest relative error of x that passes */
     double value;       /* the mean f at x, or NaN */
     double gain_min;    /* a smaller fall of it does not count */
+    bool separates;     /* test the flat directions one after another, instead of only one mixture of them */
 } p2pi_valley_demand;
 
 typedef struct {
@@ -42,6 +45,11 @@ typedef struct {
     double *base, *at_base; /* x + u when it was last measured, and the gradient there */
     double *direction;      /* of the next probe */
     double *move, *change;  /* from x or the base to the probe, and of the gradient */
+
+    /* Earlier floors, to which this one must be conjugate. */
+    unsigned excluded;
+    bool is_conjugate;
+    double *earlier; /* for each, its direction v and then H v / v'H v */
 } p2pi_valley_floor;
 
 /** Borrows the space, and zeroed memory for P2PI_FLOOR_VECTORS vectors. Returns false if nothing can move. */
@@ -51,6 +59,11 @@ bool p2pi_valley_floor_begin(p2pi_valley_floor *self, const p2pi_step_space *spa
 void p2pi_valley_floor_probe(p2pi_valley_floor *self, p2p_vec out);
 /** Take that gradient from `change`. Returns true if the way back has ended. `hurries`: use the best u so far. */
 bool p2pi_valley_floor_take(p2pi_valley_floor *self, bool hurries);
+/**
+ * Begin the search for another floor, which is conjugate to this one and the earlier ones. `change` must hold the
+ * gradient at a point of this floor where the slope differs. Returns false if no further floor can be excluded.
+ */
+bool p2pi_valley_floor_exclude(p2pi_valley_floor *self);
 /** Returns true if a direction with this curvature can hide more than the allowed error. */
 bool p2pi_valley_floor_is_flat(const p2pi_valley_floor *self, double curvature);
 /** Returns the place on the floor that is nearest to x_0. Overwrites u. */

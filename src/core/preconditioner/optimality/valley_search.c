@@ -19,12 +19,16 @@ enum { NOISE_MARGIN = 3 };
 enum { RAY_MARGIN = 10 };
 /* Each stride is this many times as long as the previous one, up to so many spans. */
 enum { GROWTH = 8, SPANS_MAX = 16 };
+/* H u is measured over this share of the span. */
+static const double MEASURING_SHARE = 0.25;
+/* A floor is level unless its slope then changes by this multiple of what the noise and the sides explain. */
+enum { LEVEL_MARGIN = 8 };
 /* Rounding errors of f, as a multiple of the machine epsilon. */
 enum { VALUE_ROUNDINGS = 16 };
 
 struct p2pi_valley_search {
     p2pi_valley_floor floor;
-    enum { FINDING_FLOOR, SAMPLING, STRIDING } stage;
+    enum { FINDING_FLOOR, SAMPLING, STRIDING, MEASURING } stage;
     p2pi_slope_samples here;     /* at x */
     p2pi_slope_samples entrance; /* at the place on the floor that is nearest to x_0 */
     p2pi_slope_samples *sampled; /* one of the two */
@@ -68,7 +72,13 @@ p2pi_valley_search_probe(p2pi_valley_search *self, p2p_vec out)
 bool
 p2pi_valley_search_is_suspect(const p2pi_valley_search *self)
 {
-    return p2pi_valley_floor_is_flat(&self->floor, self->floor.lowest);
+    return self->floor.excluded > 0 || p2pi_valley_floor_is_flat(&self->floor, self->floor.lowest);
+}
+
+unsigned
+p2pi_valley_search_floors(const p2pi_valley_search *self)
+{
+    return self->floor.excluded + 1;
 }
 
 static p2pi_step_state
@@ -298,6 +308,34 @@ take_stride(p2pi_valley_search *self, double slope, double value)
     return P2PI_STEP_NEEDS_PROBE;
 }
 
+/*
+ * A floor is a random mixture of all flat directions, so the most curved of them can end the fall at once, however far
+ * the minimum is along the others. After a floor has passed, one more stride therefore measures H u. It leads towards
+ * the entrance, where the feasible set has most room. Test: test_a_valley_hides_no_flatter_one.
+ */
+static p2pi_step_state
+begin_measurement(p2pi_valley_search *self)
+{
+    self->stage = MEASURING;
+    self->stride = copysign(MEASURING_SHARE * self->floor.span, p2pi_valley_floor_place_of_start(&self->floor));
+    return P2PI_STEP_NEEDS_PROBE;
+}
+
+/* Continue with a conjugate floor, unless this one is level, and with it all the directions that it mixes. */
+static p2pi_step_state
+take_measurement(p2pi_valley_search *self, double slope)
+{
+    const double rise = slope - dot(self->floor.space->dim, self->floor.along, self->floor.g);
+    const double explained = self->noise + slope_of_sides(self, fabs(self->stride));
+
+    if (!(copysign(1, self->stride) * rise > LEVEL_MARGIN * explained) || !p2pi_valley_floor_exclude(&self->floor))
+        return P2PI_STEP_IS_SHORT;
+    self->stage = FINDING_FLOOR;
+    self->reached = 0;
+    self->has_faded = false;
+    return P2PI_STEP_NEEDS_PROBE;
+}
+
 /* A point outside the domain of f ends the search. */
 p2pi_step_state
 p2pi_valley_search_take(p2pi_valley_search *self, p2p_view g, double value, bool hurries)
@@ -311,7 +349,13 @@ p2pi_valley_search_take(p2pi_valley_search *self, p2p_view g, double value, bool
         return p2pi_valley_floor_take(&self->floor, hurries) ? begin_samples(self) : P2PI_STEP_NEEDS_PROBE;
     const double slope = dot(dim, self->floor.along, self->floor.change);
 
-    return self->stage == SAMPLING ? take_sample(self, slope, hurries) : take_stride(self, slope, value);
+    if (self->stage == MEASURING)
+        return take_measurement(self, slope);
+    const p2pi_step_state state =
+        self->stage == SAMPLING ? take_sample(self, slope, hurries) : take_stride(self, slope, value);
+    const bool has_passed = state == P2PI_STEP_IS_SHORT && !self->finding.is_blurred;
+
+    return has_passed && self->floor.demand.separates ? begin_measurement(self) : state;
 }
 
 p2pi_valley_finding

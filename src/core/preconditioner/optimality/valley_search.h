@@ -26,6 +26,8 @@ void p2pi_valley_search_probe(p2pi_valley_search *self, p2p_vec out);
 p2pi_step_state p2pi_valley_search_take(p2pi_valley_search *self, p2p_view g, double value, bool hurries);
 /** Returns true if it has met a direction that is flat enough to hide an error. */
 bool p2pi_valley_search_is_suspect(const p2pi_valley_search *self);
+/** Returns the number of floors that it has tested or is looking for. */
+unsigned p2pi_valley_search_floors(const p2pi_valley_search *self);
 
 typedef struct {
     p2p_view point;  /* a better one than x */
