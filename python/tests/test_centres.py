@@ -134,6 +134,18 @@ def test_a_large_offset_needs_no_hessian():
 
 
 @pytest.mark.filterwarnings("ignore::p2popt.ToleranceWarning")
+@pytest.mark.parametrize("seed, gap, offset, weight", [(10, 1e-5, 5e7, 0.2), (25, 3e-6, 2e7, 0.1)])
+def test_the_rounding_errors_of_an_offset_hide_no_valley(seed, gap, offset, weight):
+    random = np.random.default_rng(seed)
+    Z = random.normal(size=(180, 3))
+    y = Z @ [1, weight, 1] + random.normal(size=180)
+    X = np.c_[Z[:, 0], Z[:, 0] + gap * Z[:, 1] + offset, Z[:, 2]]
+    fit = p2popt.fit(X, y, "least-squares", 3, rounds=1000)
+    excess = np.mean((X @ fit.x[:3] + fit.x[3] - y) ** 2) / 2 / ridge_optimum(Z, y, 0)[1] - 1
+    assert fit.verdict.outcome == "not converged" or excess < 1e-4
+
+
+@pytest.mark.filterwarnings("ignore::p2popt.ToleranceWarning")
 @pytest.mark.parametrize("offset, width", [(1.7e9, 200), (20240301, 30)])
 def test_single_precision_cannot_hold_a_huge_intercept(offset, width):
     X, y = readings(width)

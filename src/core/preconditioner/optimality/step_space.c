@@ -89,6 +89,14 @@ p2pi_step_distance(const p2pi_step_space *self, const double *a, const double *b
                                  self->work + self->dim);
 }
 
+double
+p2pi_step_magnitude(const p2pi_step_space *self)
+{
+    for (size_t k = 0; k < self->dim; k++)
+        self->work[k] = self->precond.origin[k] / scale_in_norm(self, k);
+    return p2p_vec_norm2(view(self->dim, self->work));
+}
+
 /* A step stays on one side of each kink of the 1-norm, where that term is linear. */
 static double
 orthant_sign(const p2pi_step_space *self, size_t k)

@@ -24,6 +24,8 @@ p2pi_step_space p2pi_step_space_in(void *memory, const p2pi_measurement *m, cons
 
 /** Returns |(a - b) / t| in the centred variables. b may be NULL. */
 double p2pi_step_distance(const p2pi_step_space *self, const double *a, const double *b);
+/** Returns |x / t| without the centring, which sets the rounding errors of x and of its gradient. */
+double p2pi_step_magnitude(const p2pi_step_space *self);
 /** Returns the length of a gradient in the dual norm, |t g|. */
 double p2pi_step_slope(const p2pi_step_space *self, const double *g);
 /** Set `out` to the gradient on the face, including that of the 1-norm. */

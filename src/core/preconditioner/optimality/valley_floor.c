@@ -63,10 +63,14 @@ p2pi_valley_floor_begin(p2pi_valley_floor *self, const p2pi_step_space *space, p
     self->is_single = space->problem->type == P2P_F32;
     self->epsilon = p2p_dtype_epsilon(space->problem->type);
     self->size = length_of(self, space->precond.origin);
+    self->magnitude = fmax(self->size, p2pi_step_magnitude(space));
     self->span = fmax(p2pi_step_distance(space, space->precond.origin, self->u), sqrt(self->epsilon) * self->size);
     self->allowed_step = demand.allowed * self->span;
-    /* Between the rounding errors of x, which an offset enlarges (seed 634989), and the change of the Hessian. */
-    begin_displacement(self, sqrt(sqrt(self->epsilon * fmax(self->size / self->span, 1))) * self->span);
+    /*
+     * Between the rounding errors of x, which an offset enlarges (seed 634989), and the change of the Hessian.
+     * Test: test_the_rounding_errors_of_an_offset_hide_no_valley.
+     */
+    begin_displacement(self, sqrt(sqrt(self->epsilon * fmax(self->magnitude / self->span, 1))) * self->span);
     p2pi_step_gradient(space, view(dim, space->precond.gradient), self->g);
     return isnormal(self->length / length_of(self, self->direction));
 }
@@ -202,7 +206,7 @@ note_measurement(p2pi_valley_floor *self, double curvature, double residual)
 static bool
 try_shorten(p2pi_valley_floor *self, double curvature)
 {
-    const double shortest = self->size * sqrt(self->epsilon / FLOOR_ERROR);
+    const double shortest = self->size * sqrt(self->magnitude / self->size * self->epsilon / FLOOR_ERROR);
 
     if (curvature < FLOOR_SHARE * self->least || p2pi_valley_floor_is_flat(self, curvature) ||
         self->length <= SHORTENING_MIN * shortest)

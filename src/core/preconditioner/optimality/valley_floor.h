@@ -28,6 +28,7 @@ typedef struct {
     p2pi_valley_demand demand;
     bool is_single; /* x has floats */
     double epsilon, size, span, allowed_step;
+    double magnitude; /* the size, or more if a large intercept cancels the offsets of the columns */
 
     /* The result. */
     double *along;   /* the flattest u so far, of length 1 */
