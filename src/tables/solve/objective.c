@@ -428,7 +428,9 @@ p2p_baseline
 p2pi_objective_no_better(p2p_objective *self, double value, double gap)
 {
     p2p_problem *first = self->mean.count > 0 ? self->mean.parts[0] : NULL;
-    double *x = first != NULL && !p2pi_problem_starts_apart(first) ? calloc(self->mean.dim, sizeof *x) : NULL;
+    const bool has_baseline =
+        first != NULL && !p2pi_problem_starts_apart(first) && !(p2p_problem_flags(first) & P2P_PROBLEM_CONSENSUS);
+    double *x = has_baseline ? calloc(self->mean.dim, sizeof *x) : NULL;
     double before = NAN;
     p2p_baseline no_better = P2P_BASELINE_NONE;
 
