@@ -112,6 +112,8 @@ SAMPLE += [597749, 633533, 632679, 634989]
 REQUIRED += [597046, 652174, 741964, 596113, 650189]
 # The displacement saturates a loss.
 REQUIRED += [681253]
+# Empty columns make a table look wide.
+REQUIRED += [881285]
 # The minimum is thousands of spans away.
 SAMPLE += [621264]
 # An offset leaves a VI few digits, and the order of summation changes a gradient that the walk test repeats.

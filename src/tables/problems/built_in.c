@@ -184,16 +184,20 @@ has_raw_columns(const p2p_problem *self)
            (self->data->whole->is_user_table || self->data->whole->read.summary[0] == '\0');
 }
 
-static bool
-is_wide(const p2p_problem *self)
+/* Returns the number of coefficients, without the reference levels and the columns that all sites know to be empty. */
+static size_t
+count_unknowns(const p2p_problem *self)
 {
+    const p2pi_column_sizes *sizes = &self->data->whole->sizes;
     size_t unknowns = 0;
 
-    if (!p2pi_problem_is_plain(self))
-        return false;
-    for (size_t k = 0; k < self->dim; k++)
-        unknowns += !p2pi_problem_is_reference(self, k);
-    return self->data->total > 0 && self->data->total < unknowns;
+    for (size_t k = 0; k < self->dim; k++) {
+        const bool has_size = k < sizes->count && sizes->of[k].of_values != P2PI_NO_SIZE;
+        const bool is_empty = sizes->count > 0 && k < self->data->rows.cols && !has_size;
+
+        unknowns += !is_empty && !p2pi_problem_is_reference(self, k);
+    }
+    return unknowns;
 }
 
 static p2p_status
@@ -225,7 +229,8 @@ open_built_in(p2p_problem *self)
     self->flags |= self->vt->flags;
     P2P_TRY(self->vt->open(self));
     self->has_raw_columns = self->data != NULL && has_raw_columns(self);
-    self->is_wide = self->data != NULL && is_wide(self);
+    self->is_plain = self->data != NULL && p2pi_problem_is_plain(self);
+    self->is_wide = self->is_plain && self->data->total > 0 && self->data->total < count_unknowns(self);
     if (isinf(self->weight)) /* the total of rows is 0: not known */
         return p2p_fail(
             P2P_EINVAL,
