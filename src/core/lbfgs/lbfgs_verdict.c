@@ -27,6 +27,10 @@ static const double GROWTH_MAX = 1e10;
 enum { DRIFT_MAX = 32 };
 /* Below this curvature, a direction is very flat, and the checks would need many cycles to cover that way again. */
 static const double FLAT_CURVATURE = 1e-4;
+/* The sketch of a singular Hessian has a level of about 1e-9 times its steepest curvature. Floats blur it. */
+static const double SINGULAR_SHARE = 1e-7;
+/* A regression fits its rows exactly below this share of its largest loss. */
+static const double EXACT_FIT_SHARE = 1e-3;
 /*
  * After the curvature was measured, b must pass within so many trips, and within this share of the extent or, in
  * floats, about the length of a probe.
@@ -487,19 +491,40 @@ p2pi_lbfgs_verdict_needs_checks(const p2pi_lbfgs_verdict *self)
     return p->is_exhausted || p->may_hide_valley || p->growth > GROWTH_MAX || meets_declared_bound(self);
 }
 
-/* Empty or repeated columns make a table look wide, but only a really wide one fits all its rows. Test: seed 681253. */
+/* Returns true if the sketch of the Hessian has next to no curvature outside its columns. */
 static bool
-interpolates(const p2pi_lbfgs_verdict *self)
+is_singular(const p2pi_sketched_inverse *inverse)
 {
-    static const double FITTED_SHARE = 0.1;
+    double steepest = 0;
 
-    return self->problem->is_wide && !(objective_of(self) > FITTED_SHARE * self->model->head->largest_value);
+    for (size_t j = 0; j < inverse->head->columns; j++)
+        steepest = fmax(steepest, p2pi_inner(p2pi_nth(inverse->columns, j), p2pi_nth(inverse->columns, j)));
+    return inverse->head->level < SINGULAR_SHARE * steepest;
+}
+
+/*
+ * A singular sketch magnifies the errors of the gradients along collinear columns, so that an unpenalised fit drifts
+ * among its optima. If the columns are collinear only because few rows are distinct, that spoils the predictions for
+ * new rows, whereas gradient steps from x_0 end near the closest optimum. They would take too long to repeat a needed
+ * way along nearly collinear columns. An exact fit shows neither such a way nor the lack of a bound, because it never
+ * expects a certificate. Tests: test_wide_tables.py, and seeds 681253 and 760122 of transformed_problems.py.
+ */
+static bool
+has_drifted(const p2pi_lbfgs_verdict *self)
+{
+    const p2pi_model_head *h = self->model->head;
+    const p2pi_verdict_progress *p = self->progress;
+    const bool may_drift = self->problem->is_wide || (self->problem->is_plain && is_singular(&self->model->inverse));
+
+    if (may_drift && objective_of(self) < EXACT_FIT_SHARE * h->largest_value)
+        return true;
+    return p->lacks_bound && (may_drift || h->size > DRIFT_MAX * p->largest_slope) &&
+           !(objective_of(self) < p->usual_least);
 }
 
 /*
  * The checks recognise a ray, or a false convexity, only by the way from x_0. They would also pass a very flat or small entry
- * too early if it were the only one left to move. A wide table has many optima, and any drift among them spoils the
- * predictions for new rows, whereas gradient steps from x_0 end near the closest one. Test: test_wide_tables.py.
+ * too early if it were the only one left to move.
  */
 p2p_view
 p2pi_lbfgs_verdict_start_of_checks(const p2pi_lbfgs_verdict *self)
@@ -508,13 +533,9 @@ p2pi_lbfgs_verdict_start_of_checks(const p2pi_lbfgs_verdict *self)
     const double mu = p->convexity;
     const bool may_be_ray = p->growth > RAY_GROWTH || (p->is_exhausted && !p->has_fallen);
     const bool refutes_mu = mu > 0 && self->model->head->least_secant < MU_SHARE * mu;
-    const bool is_far = p->lacks_bound && self->model->head->size > DRIFT_MAX * p->largest_slope;
 
-    if (p2pi_problem_is_built_in(self->problem)) {
-        const bool has_drifted = interpolates(self) || (is_far && !(objective_of(self) < p->usual_least));
-
-        return p2p_view_of(has_drifted ? self->model->start : self->model->b);
-    }
+    if (p2pi_problem_is_built_in(self->problem))
+        return p2p_view_of(has_drifted(self) ? self->model->start : self->model->b);
     if (may_be_ray || refutes_mu || p->has_missed_axis || p->is_lopsided)
         return p2p_view_of(self->model->start);
     if (!p->seems_zero)

@@ -114,10 +114,11 @@ p2pi_problem_start_in(p2p_problem *self, const p2pi_scales *scales, p2p_vec x)
 {
     /*
      * With any method, a regression network would ruin its hidden units on the way to labels far from 0, and the
-     * weights of a wide table would keep a part of the intercept. Test: test_wide_tables.py.
+     * weights of a wide table would keep a part of the intercept, by way of the column means. Any table with such
+     * means may be wide, because its rows may be repeated. Test: test_wide_tables.py.
      */
     const bool is_regression_network = (self->flags & P2P_PROBLEM_NONCONVEX) && self->labels.loss == P2PI_SQUARES;
-    const bool needs_constant = is_regression_network || self->is_wide;
+    const bool needs_constant = is_regression_network || self->is_wide || (self->is_plain && self->centred != NULL);
 
     P2P_TRY(p2p_problem_start(self, x));
     if (self->for_sgd == NULL || (scales != self->for_sgd && !needs_constant))
