@@ -33,3 +33,30 @@ def test_truly_collinear_columns_still_get_no_estimate():
     model = p2popt.fit(X[:ROWS], y[:ROWS], "least-squares", 4).model
     assert list(np.flatnonzero(model.arrays[0] == 0)) == [60, 61, 62]
     assert "no estimate" in model.statistics.caveats[0] and "outnumber the rows" in model.statistics.caveats[1]
+
+
+@pytest.mark.parametrize(
+    "columns, copies, noise, settings", [(44, 3, 1, {}), (100, 3, 0, {}), (100, 3, 3, {"batch": 4}), (270, 7, 0, {})]
+)
+def test_repeated_rows_do_not_hide_a_wide_table(columns, copies, noise, settings):
+    X, y = table(columns)
+    rng = np.random.default_rng(2)
+    rows, errors = np.tile(np.arange(ROWS), copies), noise * rng.normal(size=(copies, ROWS))
+    result = p2popt.fit(X[rows], y[rows] + (errors - errors.mean(0)).ravel(), "least-squares", 4, **settings)
+    for predictions in result.model.predict(X[ROWS:]), X[ROWS:] @ result.x[:-1] + result.x[-1]:
+        assert np.mean((predictions - y[ROWS:]) ** 2) < 1.3 * error_of_least_norm(X, y)
+    assert "unique" in result.model.statistics.caveats[-1]
+
+
+def test_empty_columns_do_not_make_a_table_wide():
+    X, y = table(6)
+    X = np.c_[X, X.sum(1), np.zeros((len(X), ROWS))]
+    model = p2popt.fit(X[:ROWS], y[:ROWS], "least-squares", 4).model
+    assert np.count_nonzero(model.arrays[0]) == 6 and "outnumber" not in str(model.statistics.caveats)
+
+
+def test_complete_sets_of_dummies_are_no_accident():
+    rng = np.random.default_rng(0)
+    X = np.hstack([np.eye(levels)[rng.integers(levels, size=400)] for levels in (4, 8, 16, 32)])
+    model = p2popt.fit(X, X @ rng.normal(size=60) + rng.normal(size=400), "least-squares", 4).model
+    assert list(np.flatnonzero(model.arrays[0] == 0)) == [3, 11, 27, 59]

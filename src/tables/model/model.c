@@ -150,7 +150,7 @@ take_solution(p2p_model *self, const p2p_problem *problem, const double *x, cons
         missing.is_dependent = p2pi_arena_array(self->arena, problem->dim, sizeof *missing.is_dependent);
         P2P_TRY(p2pi_arena_status(self->arena));
         p2pi_separated_terms_find(problem, training, x, missing.is_separated);
-        P2P_TRY(p2pi_dependent_terms_remove(problem, training, x, copy, missing));
+        P2P_TRY(p2pi_dependent_terms_remove(problem, training, x, copy, &missing));
         x = copy;
     }
     if (predicts)

@@ -19,6 +19,8 @@
 static const double objective_share = 1e-8;
 /* The most earlier terms that may absorb a term of a wide table: enough for the sum of two columns and a constant. */
 enum { WIDE_RELATION_MAX = 3 };
+/* The most terms that follow by design from over half of the independent ones. Age, period and cohort make two. */
+enum { DENSE_RELATIONS_MAX = 2 };
 
 /* The point that the run has checked, against which each removal is tested. */
 typedef struct {
@@ -95,23 +97,42 @@ tolerance_of(const checked_fit *fit, const p2p_training *training)
     return training->tolerance > 0 ? fmin(usual, training->tolerance) : usual;
 }
 
-/*
- * With fewer rows than terms, each late term is a combination of the earlier ones, by an accident that new rows do not
- * repeat. Removing it would ruin the predictions, so only a short combination counts. `trial` is x without the term.
- * Test: test_wide_tables.py.
- */
-static bool
-is_accident(const checked_fit *fit, size_t entry, const double *x, const double *trial)
+/* Returns the number of other terms that absorb one. `trial` is x without it. */
+static size_t
+relation_length(const checked_fit *fit, size_t entry, const double *x, const double *trial)
 {
     const size_t n = fit->problem->dim;
     const double least = P2PI_DEPENDENCE * x[entry] * x[entry] * fit->hessian[entry * (n + 1)];
     size_t count = 0;
 
-    if (!fit->problem->is_wide)
-        return false;
     for (size_t i = 0; i < n; i++)
         count += i != entry && pow(trial[i] - x[i], 2) * fit->hessian[i * (n + 1)] > least;
-    return count > WIDE_RELATION_MAX || count >= fit->problem->data->total;
+    return count;
+}
+
+/*
+ * With fewer distinct rows than terms, each late term is a combination of the earlier ones, by an accident that new
+ * rows do not repeat. Removing it would ruin the predictions, so only a short combination counts.
+ * Test: test_wide_tables.py.
+ */
+static bool
+is_accident(const p2p_problem *problem, size_t length)
+{
+    return length > WIDE_RELATION_MAX || length >= problem->data->total;
+}
+
+/*
+ * No site can count the distinct rows of all sites, but accidents also show in the Hessian, as many terms that each
+ * follow from most of the others.
+ */
+static bool
+has_accidents(size_t terms, const double *lengths, size_t rank)
+{
+    size_t dense = 0;
+
+    for (size_t k = 0; k < terms; k++)
+        dense += lengths[k] > fmax(WIDE_RELATION_MAX, (double)rank / 2);
+    return dense > DENSE_RELATIONS_MAX;
 }
 
 /*
@@ -121,40 +142,50 @@ is_accident(const checked_fit *fit, size_t entry, const double *x, const double 
  * so the squares of a scaled column are also compared with those of the first term.
  */
 static p2p_status
-remove_terms(const checked_fit *fit, double *x, p2pi_missing_terms missing)
+remove_terms(const checked_fit *fit, double *x, p2pi_missing_terms *missing)
 {
     const p2p_problem *problem = fit->problem;
     const size_t n = problem->dim;
-    const p2pi_term_factor factor = { problem, fit->hessian, calloc(p2pi_triangle(n) + n, sizeof *factor.r) };
+    const p2pi_term_factor factor = { problem, fit->hessian, calloc(p2pi_triangle(n) + 2 * n, sizeof *factor.r) };
     const double first = problem->data->schema.scale != P2P_SCALE_NONE ? p2pi_term_curvature(&factor, 0) : 0;
+    const bool is_wide = problem->is_wide || missing->has_accidents;
+    size_t rank = 0;
 
     if (factor.r == NULL)
-        return p2pi_fail_memory("model", (p2pi_triangle(n) + n) * sizeof *factor.r);
-    double *trial = factor.r + p2pi_triangle(n);
+        return p2pi_fail_memory("model", (p2pi_triangle(n) + 2 * n) * sizeof *factor.r);
+    double *trial = factor.r + p2pi_triangle(n), *lengths = trial + n;
 
+    memcpy(x, fit->x, n * sizeof *x);
     for (size_t k = 0; k < n; k++) {
         const size_t entry = p2pi_term_entry(problem, k);
         const double least = P2PI_DEPENDENCE * fmax(p2pi_term_curvature(&factor, k), first);
         const double pivot = p2pi_term_add(&factor, k, least);
 
+        missing->is_dependent[entry] = false;
         if (p2pi_problem_is_reference(problem, entry))
             p2pi_term_drop(&factor, k);
         else if (pivot <= least) {
             memcpy(trial, x, n * sizeof *x);
             p2pi_term_move_effect(&factor, k, trial);
-            missing.is_dependent[entry] = !missing.is_separated[entry] && !is_accident(fit, entry, x, trial) &&
-                                          change_at(fit, trial) <= fit->tolerance;
-        }
-        if (missing.is_dependent[entry])
+            const size_t length = relation_length(fit, entry, x, trial);
+
+            lengths[k] = (double)length;
+            missing->is_dependent[entry] = !missing->is_separated[entry] &&
+                                           !(is_wide && is_accident(problem, length)) &&
+                                           change_at(fit, trial) <= fit->tolerance;
+        } else
+            rank++;
+        if (missing->is_dependent[entry])
             memcpy(x, trial, n * sizeof *x);
     }
+    missing->has_accidents |= !is_wide && has_accidents(n, lengths, rank);
     free(factor.r);
     return P2P_OK;
 }
 
 p2p_status
 p2pi_dependent_terms_remove(const p2p_problem *problem, const p2p_training *training, const double *x,
-                            double *reduced, p2pi_missing_terms missing)
+                            double *reduced, p2pi_missing_terms *missing)
 {
     /*
      * A certified bound shows that the optimum is unique, and would not hold at another point. Merging coefficients
@@ -174,8 +205,10 @@ p2pi_dependent_terms_remove(const p2p_problem *problem, const p2p_training *trai
     if (!may_depend || fit.hessian == NULL)
         return P2P_OK;
     fit.tolerance = tolerance_of(&fit, training);
-    const p2p_status st = remove_terms(&fit, reduced, missing);
+    p2p_status st = remove_terms(&fit, reduced, missing);
 
+    if (st == P2P_OK && missing->has_accidents) /* they must stay, which was not known the first time */
+        st = remove_terms(&fit, reduced, missing);
     free(mean);
     return st;
 }

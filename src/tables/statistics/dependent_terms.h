@@ -13,6 +13,7 @@
 typedef struct {
     bool *is_separated; /* separated_terms.h */
     bool *is_dependent;
+    bool has_accidents; /* the Hessian looks like that of a wide table, although there are enough rows */
 } p2pi_missing_terms;
 
 /**
@@ -24,6 +25,6 @@ typedef struct {
  * @param missing  has the separated terms, which stay, and receives the dependent ones in zeroed flags.
  */
 p2p_status p2pi_dependent_terms_remove(const p2p_problem *problem, const p2p_training *training, const double *x,
-                                       double *reduced, p2pi_missing_terms missing);
+                                       double *reduced, p2pi_missing_terms *missing);
 
 #endif
