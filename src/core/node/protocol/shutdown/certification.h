@@ -8,6 +8,11 @@
 
 #include "core/node/protocol/components.h"
 
+/**
+ * Returns true if the sites of a robust run can fit the problem from their final statistics, as the refit after SGD
+ * requires. It needs no plan, so that a provider can ask as soon as it has the problem.
+ */
+bool p2pi_certification_can_fit(const p2pi_node_state *node, const p2p_problem *problem);
 /** Copy x_0 before an application-driven loop overwrites it. P2P_ENOMEM. */
 p2p_status p2pi_certification_keep_start(p2pi_machine *self);
 /** Once the plan is known, create self->final_stats if the run can be certified. P2P_ENOMEM, P2P_ENOTSUP. */
