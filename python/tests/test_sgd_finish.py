@@ -250,6 +250,25 @@ def test_a_built_in_model_without_a_matrix_learns_correlated_columns(columns, pr
     assert result.verdict.success and error < 0.02
 
 
+@pytest.mark.parametrize("difference", [1e-4, 1e-5])
+def test_a_flat_direction_is_found(difference):
+    """Two of 300 columns are nearly identical, and their difference explains half of the labels."""
+    rng = np.random.default_rng(0)
+    X = rng.normal(size=(3000, 300))
+    y = X[:, 1] + X[:, 2:].sum(1) / 17 + 0.5 * rng.normal(size=3000)
+    X[:, 1] = X[:, 0] + difference * X[:, 1]
+    result = p2popt.fit(X, y, "least-squares", NODES, batch=BATCH)
+    assert result.verdict.success and excess(np.c_[X, np.ones(3000)], y, result.x) < 0.01
+
+
+def test_a_large_lasso_selects_among_correlated_columns():
+    rng = np.random.default_rng(0)
+    X = rng.normal(size=(2000, 300)) + rng.normal(size=(2000, 1))
+    y = X[:, :10] @ rng.normal(size=10) + rng.normal(size=2000)
+    result, exact = (p2popt.fit(X, y, "lasso:lambda=0.02", NODES, batch=batch) for batch in (BATCH, 0))
+    assert result.verdict.success and np.count_nonzero((result.x == 0) != (exact.x == 0)) <= 2
+
+
 def test_a_built_in_model_that_its_steps_cannot_finish_fails():
     """Each column differs little from the one before it, so the curvatures fill many orders of magnitude."""
     rng = np.random.default_rng(0)

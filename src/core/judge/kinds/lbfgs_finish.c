@@ -20,7 +20,9 @@ enum { RISE_MAX = 8 };
 /* Shares of unit_of: a gain that is worth keeping, a steep one of two windows, and a negligible one. */
 static const double KEPT_GAIN = 0.1, STEEP_GAIN = 0.03, IDLE_GAIN = 2e-3;
 /* The least curvature that is expected without a penalty, in the scaled variables, where a column has about 1. */
-static const double FLATTEST = 1e-7;
+static const double FLATTEST = 1e-12;
+/* The steep directions are nearly solved once the possible gain has fallen to this share of the first. */
+static const double SOLVED_SHARE = 1e-4;
 /* That unit is at least this share of the lead over a constant prediction. */
 static const double UNIT_MIN = 0.01;
 /* With a penalty, separable classes excuse at most this share of the lead (gain_by_chance). */
@@ -35,9 +37,10 @@ struct p2pi_lbfgs_finish {
     double constant, weight;   /* f of a constant prediction, and the weight of the sites that were scored */
     double rows;               /* of all sites, for a classifier; otherwise 0 */
     double earlier[P2PI_FINISH_SUMS_MAX]; /* `value` before each step */
+    double first_possible, possible;      /* possible_gain before the first step, and at x */
     double scale, step;                   /* the initial matrix, and the share of the quasi-Newton step */
-    unsigned steps;
-    bool has_gradient, is_untrained;
+    unsigned steps, reselected;           /* so far, and until the last one that has changed which entries are 0 */
+    bool has_gradient, has_solved_steep, is_untrained;
     p2pi_pairs_head head;
     p2pi_lbfgs_pairs pairs;
 };
@@ -111,6 +114,15 @@ p2pi_lbfgs_finish_is_untrained(const p2pi_lbfgs_finish *self)
 
 /* ---- the steps */
 
+static bool
+has_same_zeros(p2p_view a, p2p_view b)
+{
+    for (size_t k = 0; k < a.dim; k++)
+        if ((p2p_vec_get(a, k) == 0) != (p2p_vec_get(b, k) == 0))
+            return false;
+    return true;
+}
+
 /* Accept or reject the evaluated point. A rejected one still tells the curvature. */
 static void
 take_point(const p2pi_judge *self)
@@ -141,6 +153,8 @@ take_point(const p2pi_judge *self)
     f->step = 1;
     f->value = value;
     p2pi_add(f->g, 1, f->change);
+    if (f->steps > 0 && !has_same_zeros(p2p_view_of(f->x), p2p_view_of(self->point)))
+        f->reselected = f->steps;
     p2p_vec_copy(f->x, p2p_view_of(self->point));
 }
 
@@ -262,6 +276,16 @@ gain_by_chance(const p2pi_judge *self)
     return has_residuals(self) ? f->first_value * (1 - pow(1 - dim / rows, 2)) : dim / (rows - dim);
 }
 
+/*
+ * The proximal steps leave many small coefficients on correlated columns. Removing them gains little, but selecting
+ * columns is the purpose of a 1-norm. Test: test_a_large_lasso_selects_among_correlated_columns.
+ */
+static bool
+has_reselected(const p2pi_judge *self)
+{
+    return self->finish != NULL && self->lbfgs_finish->reselected > 0;
+}
+
 /* Returns what the steps must still gain before they are kept. */
 static double
 lacking_gain(const p2pi_judge *self)
@@ -271,23 +295,34 @@ lacking_gain(const p2pi_judge *self)
     return fmax(KEPT_GAIN * unit_of(self), gain_by_chance(self)) - (f->first_value - f->value);
 }
 
+static bool
+keeps_steps(const p2pi_judge *self)
+{
+    return lacking_gain(self) < 0 || (has_reselected(self) && !separates_classes(self->lbfgs_finish));
+}
+
 /* Returns the most that the slope in f->move can gain. */
 static double
 possible_gain(const p2pi_judge *self)
 {
     const p2pi_scales *scales = p2pi_problem_best_scales(self->problem);
     const double *slope = self->lbfgs_finish->move.data;
+    const double flattest = fmax(FLATTEST, p2p_dtype_epsilon(self->problem->type));
     double gain = 0;
 
     for (size_t k = 0; k < self->dim; k++) {
         const double factor = p2pi_scales_factor(scales, k);
 
-        gain += slope[k] * slope[k] / (2 * fmax(FLATTEST, self->problem->intercept.penalty * factor * factor));
+        gain += slope[k] * slope[k] / (2 * fmax(flattest, self->problem->intercept.penalty * factor * factor));
     }
     return gain;
 }
 
-/* After the trial, steps that have gained too little go on only if they gather speed, or have enough of it. */
+/*
+ * After the trial, steps that have gained too little go on only if they gather speed, or have enough of it. The slope
+ * along the difference of two nearly identical columns is tiny, and gains nothing until all steeper ones have vanished.
+ * Steps that have come that far therefore go on until the slope excludes a gain. Test: test_a_flat_direction_is_found.
+ */
 static bool
 has_hope(const p2pi_judge *self)
 {
@@ -295,9 +330,14 @@ has_hope(const p2pi_judge *self)
     const double gain = f->first_value - f->value, lacking = KEPT_GAIN * unit_of(self) - gain;
     const double windows = (double)(P2PI_FINISH_SUMS_MAX - f->steps) / WINDOW;
 
-    if (separates_classes(f) || !(possible_gain(self) > fmax(lacking_gain(self), IDLE_GAIN * unit_of(self))))
+    if (separates_classes(f))
         return false;
-    return f->steps < TRIAL_STEPS || recent_gain(f, WINDOW) > fmin(lacking / windows, gain / 2);
+    if (has_reselected(self) && f->steps < f->reselected + WINDOW)
+        return true;
+    if (!(f->possible > fmax(lacking_gain(self), IDLE_GAIN * unit_of(self))))
+        return false;
+    return f->steps < TRIAL_STEPS || f->has_solved_steep ||
+           recent_gain(f, WINDOW) > fmin(lacking / windows, gain / 2);
 }
 
 /* Returns true if the loss still falls so steeply that as many steps again would be worth keeping. */
@@ -321,11 +361,14 @@ p2pi_lbfgs_finish_conclude(p2pi_judge *self, p2pi_judgement *j)
     if (fabs(self->s->evidence.weight - f->weight) <= 1e-9 * f->weight) {
         take_point(self);
         find_slope(self);
+        f->possible = possible_gain(self);
+        f->first_possible = f->steps > 0 ? f->first_possible : f->possible;
+        f->has_solved_steep |= f->possible < SOLVED_SHARE * f->first_possible;
         if (f->steps >= P2PI_FINISH_SUMS_MAX)
             f->is_untrained = is_unfinished(self);
         else if (has_hope(self) && take_step(self))
             return;
     }
-    p2p_vec_copy(self->sum, p2p_view_of(f->has_gradient && lacking_gain(self) < 0 ? f->x : f->first));
+    p2p_vec_copy(self->sum, p2p_view_of(f->has_gradient && keeps_steps(self) ? f->x : f->first));
     self->s->request.is_auxiliary = false;
 }

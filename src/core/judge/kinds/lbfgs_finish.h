@@ -5,6 +5,7 @@
  * the sites sum their loss and gradient over all rows, as for proximal_finish.h.
  *
  * The steps replace the model only if they gain much, because a small gain on the training rows is often overfitting.
+ * With a 1-norm, they also do so if they change which entries are 0, and they go on until that selection has settled.
  * With bounds or a 1-norm, a step stays in one orthant and leaves out the entries that a limit holds.
  *
  * Source: Andrew, Gao, "Scalable training of L1-regularized log-linear models", ICML 2007.
