@@ -115,10 +115,12 @@ p2pi_problem_start_in(p2p_problem *self, const p2pi_scales *scales, p2p_vec x)
     /*
      * With any method, a regression network would ruin its hidden units on the way to labels far from 0, and the
      * weights of a wide table would keep a part of the intercept, by way of the column means. Any table with such
-     * means may be wide, because its rows may be repeated. Test: test_wide_tables.py.
+     * means may be wide, because its rows may be repeated, but only squared errors make the intercept large.
+     * Test: test_wide_tables.py.
      */
-    const bool is_regression_network = (self->flags & P2P_PROBLEM_NONCONVEX) && self->labels.loss == P2PI_SQUARES;
-    const bool needs_constant = is_regression_network || self->is_wide || (self->is_plain && self->centred != NULL);
+    const bool may_keep_intercept = self->is_plain && self->centred != NULL;
+    const bool is_sensitive = (self->flags & P2P_PROBLEM_NONCONVEX) || may_keep_intercept;
+    const bool needs_constant = self->is_wide || (is_sensitive && self->labels.loss == P2PI_SQUARES);
 
     P2P_TRY(p2p_problem_start(self, x));
     if (self->for_sgd == NULL || (scales != self->for_sgd && !needs_constant))
