@@ -507,14 +507,15 @@ is_singular(const p2pi_sketched_inverse *inverse)
  * among its optima. If the columns are collinear only because few rows are distinct, that spoils the predictions for
  * new rows, whereas gradient steps from x_0 end near the closest optimum. They would take too long to repeat a needed
  * way along nearly collinear columns. An exact fit shows neither such a way nor the lack of a bound, because it never
- * expects a certificate. Tests: test_wide_tables.py, and seeds 681253 and 760122 of transformed_problems.py.
+ * expects a certificate. Only the Hessian of least squares is the same at all points, so that its sketch describes the
+ * columns. Tests: test_wide_tables.py, and seeds 681253 and 760122 of transformed_problems.py.
  */
 static bool
 has_drifted(const p2pi_lbfgs_verdict *self)
 {
     const p2pi_model_head *h = self->model->head;
     const p2pi_verdict_progress *p = self->progress;
-    const bool may_drift = self->problem->is_wide || (self->problem->is_plain && is_singular(&self->model->inverse));
+    const bool may_drift = self->problem->is_wide || (self->problem->is_ols && is_singular(&self->model->inverse));
 
     if (may_drift && objective_of(self) < EXACT_FIT_SHARE * h->largest_value)
         return true;

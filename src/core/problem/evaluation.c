@@ -118,9 +118,8 @@ p2pi_problem_start_in(p2p_problem *self, const p2pi_scales *scales, p2p_vec x)
      * means may be wide, because its rows may be repeated, but only squared errors make the intercept large.
      * Test: test_wide_tables.py.
      */
-    const bool may_keep_intercept = self->is_plain && self->centred != NULL;
-    const bool is_sensitive = (self->flags & P2P_PROBLEM_NONCONVEX) || may_keep_intercept;
-    const bool needs_constant = self->is_wide || (is_sensitive && self->labels.loss == P2PI_SQUARES);
+    const bool is_regression_network = (self->flags & P2P_PROBLEM_NONCONVEX) && self->labels.loss == P2PI_SQUARES;
+    const bool needs_constant = is_regression_network || self->is_wide || (self->is_ols && self->centred != NULL);
 
     P2P_TRY(p2p_problem_start(self, x));
     if (self->for_sgd == NULL || (scales != self->for_sgd && !needs_constant))

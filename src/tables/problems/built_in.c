@@ -229,8 +229,10 @@ open_built_in(p2p_problem *self)
     self->flags |= self->vt->flags;
     P2P_TRY(self->vt->open(self));
     self->has_raw_columns = self->data != NULL && has_raw_columns(self);
-    self->is_plain = self->data != NULL && p2pi_problem_is_plain(self);
-    self->is_wide = self->is_plain && self->data->total > 0 && self->data->total < count_unknowns(self);
+    if (self->data != NULL && p2pi_problem_is_plain(self)) {
+        self->is_ols = self->labels.loss == P2PI_SQUARES;
+        self->is_wide = self->data->total > 0 && self->data->total < count_unknowns(self);
+    }
     if (isinf(self->weight)) /* the total of rows is 0: not known */
         return p2p_fail(
             P2P_EINVAL,
