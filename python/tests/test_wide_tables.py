@@ -60,3 +60,11 @@ def test_complete_sets_of_dummies_are_no_accident():
     X = np.hstack([np.eye(levels)[rng.integers(levels, size=400)] for levels in (4, 8, 16, 32)])
     model = p2popt.fit(X, X @ rng.normal(size=60) + rng.normal(size=400), "least-squares", 4).model
     assert list(np.flatnonzero(model.arrays[0] == 0)) == [3, 11, 27, 59]
+
+
+def test_several_totals_of_a_tall_table_are_no_accident():
+    rng = np.random.default_rng(0)
+    months = rng.normal(size=(400, 12)) + 4
+    X = np.c_[months, months.sum(1), months[:, :9].sum(1), months[:, 3:].sum(1)]
+    model = p2popt.fit(X, months @ rng.normal(size=12) + rng.normal(size=400), "least-squares", 4).model
+    assert list(np.flatnonzero(model.arrays[0] == 0)) == [12, 13, 14]

@@ -21,6 +21,8 @@ static const double objective_share = 1e-8;
 enum { WIDE_RELATION_MAX = 3 };
 /* The most terms that follow by design from over half of the independent ones. Age, period and cohort make two. */
 enum { DENSE_RELATIONS_MAX = 2 };
+/* With more rows for each independent term, totals and scores are a likelier cause than repeated rows. */
+enum { REPEATS_MAX = 10 };
 
 /* The point that the run has checked, against which each removal is tested. */
 typedef struct {
@@ -126,13 +128,13 @@ is_accident(const p2p_problem *problem, size_t length)
  * follow from most of the others.
  */
 static bool
-has_accidents(size_t terms, const double *lengths, size_t rank)
+has_accidents(const p2p_problem *problem, const double *lengths, size_t rank)
 {
     size_t dense = 0;
 
-    for (size_t k = 0; k < terms; k++)
+    for (size_t k = 0; k < problem->dim; k++)
         dense += lengths[k] > fmax(WIDE_RELATION_MAX, (double)rank / 2);
-    return dense > DENSE_RELATIONS_MAX;
+    return dense > DENSE_RELATIONS_MAX && problem->data->total <= REPEATS_MAX * rank;
 }
 
 /*
@@ -178,7 +180,7 @@ remove_terms(const checked_fit *fit, double *x, p2pi_missing_terms *missing)
         if (missing->is_dependent[entry])
             memcpy(x, trial, n * sizeof *x);
     }
-    missing->has_accidents |= !is_wide && has_accidents(n, lengths, rank);
+    missing->has_accidents |= !is_wide && has_accidents(problem, lengths, rank);
     free(factor.r);
     return P2P_OK;
 }
