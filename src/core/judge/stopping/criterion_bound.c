@@ -64,6 +64,22 @@ try_penalty(p2pi_judge *self, p2pi_bound *b)
     return P2P_OK;
 }
 
+/*
+ * Turn the spread about the point into that about the true mean. Returns the part of the increase that the rounding
+ * errors of the rounds explain, which no further round can remove. Test: tests/cli/cases/run-wrong-average.
+ */
+static double
+add_error_of_mean(const p2pi_judge *self, p2pi_bound *b)
+{
+    enum { ROUNDINGS = 256 }; /* of the inputs. Chosen empirically */
+    const p2pi_evidence *e = &self->s->evidence;
+    const double error = p2p_vec_norm2(p2p_view_of(self->sum));
+    const double of_point = p2p_dtype_epsilon(self->type) * p2p_vec_norm2(p2p_view_of(self->point));
+
+    b->error += e->weight * pow(error, 2);
+    return e->weight * pow(fmin(error, ROUNDINGS * (of_point + e->rounding / e->weight)), 2);
+}
+
 /* The bound is valid only up to b.limit; above that, the check has no measure and reports show the residual. */
 p2p_status
 p2pi_assess_bound(p2pi_judge *self, p2pi_assessment *a)
@@ -75,8 +91,8 @@ p2pi_assess_bound(p2pi_judge *self, p2pi_assessment *a)
     P2P_TRY(
         p2pi_bound_at(self->problem, p2p_view_of(self->point), &s->evidence, p2p_view_of(self->sum), self->work, &b));
     P2P_TRY(try_penalty(self, &b));
-    if (p2pi_check_verifies_average(self)) /* the spread about the point becomes that about the true mean */
-        b.error += s->evidence.weight * pow(p2p_vec_norm2(p2p_view_of(self->sum)), 2);
+    const double excused = p2pi_check_verifies_average(self) ? add_error_of_mean(self, &b) : 0;
+
     if (s->is_close && b.error > b.limit)
         return p2pi_assess_residual(self, a);
     /* The residual is needed only if the bound can be invalid or is unknown. */
@@ -88,6 +104,7 @@ p2pi_assess_bound(p2pi_judge *self, p2pi_assessment *a)
             s->first_bound = fmin(b.error, b.size);
         p2pi_bound_raise_floor(self->problem, s->first_bound, &b);
         p2pi_bound_allow_rounding(self->problem, &b);
+        b.goal += excused;
         a->measure_value = b.error;
         a->found = (p2pi_findings){
             .measure_value = b.error, .goal = b.goal, .duality_gap = NAN, .measure = P2P_MEASURE_SUBOPTIMALITY_BOUND
