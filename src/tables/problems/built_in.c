@@ -184,19 +184,14 @@ has_raw_columns(const p2p_problem *self)
            (self->data->whole->is_user_table || self->data->whole->read.summary[0] == '\0');
 }
 
-/* Returns the number of coefficients, without the reference levels and the columns that all sites know to be empty. */
+/* Returns the number of coefficients, without the reference levels and the empty columns. */
 static size_t
 count_unknowns(const p2p_problem *self)
 {
-    const p2pi_column_sizes *sizes = &self->data->whole->sizes;
     size_t unknowns = 0;
 
-    for (size_t k = 0; k < self->dim; k++) {
-        const bool has_size = k < sizes->count && sizes->of[k].of_values != P2PI_NO_SIZE;
-        const bool is_empty = sizes->count > 0 && k < self->data->rows.cols && !has_size;
-
-        unknowns += !is_empty && !p2pi_problem_is_reference(self, k);
-    }
+    for (size_t k = 0; k < self->dim; k++)
+        unknowns += !p2pi_problem_is_empty_column(self, k) && !p2pi_problem_is_reference(self, k);
     return unknowns;
 }
 

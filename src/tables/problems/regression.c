@@ -232,6 +232,15 @@ p2pi_problem_is_reference(const p2p_problem *self, size_t entry)
 }
 
 bool
+p2pi_problem_is_empty_column(const p2p_problem *self, size_t entry)
+{
+    const p2pi_column_sizes *sizes = &self->data->whole->sizes;
+    const bool has_size = entry < sizes->count && sizes->of[entry].of_values != P2PI_NO_SIZE;
+
+    return sizes->count > 0 && entry < self->data->rows.cols && !has_size;
+}
+
+bool
 p2pi_problem_is_unpenalised(const p2p_problem *self)
 {
     const p2pi_regression *facts = p2pi_regression_of(self);

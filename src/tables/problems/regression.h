@@ -36,6 +36,8 @@ const p2pi_regression *p2pi_regression_of(const p2p_problem *self);
 
 /** Returns true if this entry of x belongs to a reference level. */
 bool p2pi_problem_is_reference(const p2p_problem *self, size_t entry);
+/** Returns true if it belongs to a column that is known to be 0 at all sites, as a standardised constant is. */
+bool p2pi_problem_is_empty_column(const p2p_problem *self, size_t entry);
 
 /** Returns true for a regression with one score and without any penalty or bounds. */
 bool p2pi_problem_is_plain(const p2p_problem *self);

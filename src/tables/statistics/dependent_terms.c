@@ -162,11 +162,13 @@ remove_terms(const checked_fit *fit, double *x, p2pi_missing_terms *missing)
         const size_t entry = p2pi_term_entry(problem, k);
         const double least = P2PI_DEPENDENCE * fmax(p2pi_term_curvature(&factor, k), first);
         const double pivot = p2pi_term_add(&factor, k, least);
+        /* A Hessian from the checks has a floor, which can exceed `least` for an entry whose scale has never adapted. */
+        const bool is_empty = p2pi_problem_is_empty_column(problem, entry);
 
         missing->is_dependent[entry] = false;
         if (p2pi_problem_is_reference(problem, entry))
             p2pi_term_drop(&factor, k);
-        else if (pivot <= least) {
+        else if (pivot <= least || is_empty) {
             memcpy(trial, x, n * sizeof *x);
             p2pi_term_move_effect(&factor, k, trial);
             const size_t length = relation_length(fit, entry, x, trial);
