@@ -17,7 +17,7 @@ jobs:
         check: [abi, arm64, bench, claims, clang, frameworks, launchers, lint, long, quick, sanitize, small, systems, untrusted, valgrind, wheels]
     name: ${{ matrix.check }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 40
+    timeout-minutes: 90
     container:
       image: debian:12
       # The tests make network and mount namespaces.
