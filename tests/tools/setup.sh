@@ -170,6 +170,10 @@ check "check-all installs torch, valgrind and zig from conda-forge, once" "$stat
 micromamba --override-channels -c conda-forge valgrind,micromamba --override-channels -c conda-forge zig=0.15"
 check "and names each skipped test" "$(echo "$said" | grep 'frameworks: skipped')" "frameworks: skipped b: no GPU"
 check "and counts it" "$(echo "$said" | grep -c '^== frameworks: 1 passed, 0 failed, 1 skipped, ')" 1
+sed 's/zig=0.15/zig=0.16/' "$work/tree/tools/setup" >"$work/changed" && cat "$work/changed" >"$work/tree/tools/setup"
+try tools/setup check-all systems valgrind
+check "only an environment with other packages is installed again" "$(grep micromamba "$work/done")" \
+    "micromamba --override-channels -c conda-forge zig=0.16"
 rm -r "$work/tree/build/conda-forge"
 try env FRAMEWORKS=/opt/torch tools/setup check-all frameworks
 check "FRAMEWORKS replaces the installation" "$done" "check-frameworks /opt/torch"
