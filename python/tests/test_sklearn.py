@@ -56,7 +56,9 @@ def test_a_logistic_regression_with_an_l1_penalty(l1_ratio):
     X, y = datasets.load_wine(return_X_y=True)
     X, options = (X - X.mean(0)) / X.std(0), {"C": 0.1, "l1_ratio": l1_ratio, "tol": 1e-12, "max_iter": 10**4}
     ours = p2popt.sklearn.LogisticRegression(**options).fit(X, y == 2)
-    theirs = linear_model.LogisticRegression(penalty="elasticnet", solver="saga", random_state=0, **options)
+    theirs = linear_model.LogisticRegression(solver="saga", random_state=0, **options)
+    if theirs.get_params().get("penalty") == "l2":  # before version 1.8, l1_ratio alone has no effect
+        theirs.set_params(penalty="elasticnet")
     theirs.fit(X, y == 2)
     assert_allclose(ours.coef_, theirs.coef_, atol=1e-4)
     assert_allclose(ours.intercept_, theirs.intercept_, atol=1e-4)
