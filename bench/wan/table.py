@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Prints the table of doc/PERFORMANCE.md that compares p2popt with its competitors on real TCP.
 
-Run it as root in the build folder. Each cell is the median of three seeds. The runs are mostly idle, so many run at once.
+Run it as root in the build folder. Each cell is the median of three seeds. The runs are mostly idle, so several run at once.
 """
 import argparse
 import json
@@ -41,6 +41,10 @@ FAULTS = {
     "NAT changes its address": ("--nat 3:20 --event 4:move:3", 10, RESTARTING),
     "site changes its address": ("--event 4:move:2", 10, RESTARTING[:2]),
 }
+# The runs of these contenders take minutes, nearly all of it waiting. The others are short, or poll, as MPI does, and
+# a crowd of them doubles their times on two cores.
+SLOW = {"gloo", "ddp", "powersgd", "p2popt-dp"}
+SLOW_JOBS_FACTOR = 4
 
 
 def commands():
@@ -58,6 +62,10 @@ def measure(command):
     return {"command": command, **run.measure(run.parse(command.split()))}
 
 
+def contender(command: str) -> str:
+    return command.split()[2]
+
+
 def measure_all(wanted, jobs, path):
     """Return the result of each command. Those that the file already has are not repeated."""
     results = {r["command"]: r for r in map(json.loads, path.read_text().splitlines())} if path.exists() else {}
@@ -71,10 +79,13 @@ def measure_all(wanted, jobs, path):
         import train
 
         train.load()
-    with multiprocessing.Pool(jobs, maxtasksperchild=1) as pool, path.open("a") as file:
-        for result in pool.imap_unordered(measure, missing):
-            results[result["command"]] = result
-            print(json.dumps(result), file=file, flush=True)
+    slow = [command for command in missing if contender(command) in SLOW]
+    short = sorted((command for command in missing if command not in slow), key=contender)  # keeps MPI by itself
+    for group, workers in (short, jobs), (slow, SLOW_JOBS_FACTOR * jobs):
+        with multiprocessing.Pool(workers, maxtasksperchild=1) as pool, path.open("a") as file:
+            for result in pool.imap_unordered(measure, group):
+                results[result["command"]] = result
+                print(json.dumps(result), file=file, flush=True)
     return results
 
 
@@ -110,7 +121,7 @@ def print_table(runs, columns):
 def parse(parser):
     """Add the options that every table has, and parse the command line."""
     parser.add_argument("--seeds", type=int, default=3)
-    parser.add_argument("--jobs", type=int, default=12, help="simultaneous runs")
+    parser.add_argument("--jobs", type=int, default=3, help="simultaneous runs; four times as many of the slow ones")
     parser.add_argument(
         "--results", type=Path, default=Path("bench/wan.jsonl"), help="keeps all runs; delete it to measure again"
     )
