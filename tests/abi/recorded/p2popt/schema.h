@@ -26,6 +26,7 @@ typedef struct {
     size_t site_count;
     const size_t *site_rows;
     const char *const *site_names;
+    const char *const *units;
 } p2p_schema;
 #ifdef __cplusplus
 }

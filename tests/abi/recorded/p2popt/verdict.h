@@ -39,7 +39,8 @@ typedef enum {
     P2P_MEASURE_EXCESS_LOSS_BOUND,
     P2P_MEASURE_EXCESS_LOSS_ESTIMATE,
     P2P_MEASURE_LOSS_RATIO_BOUND,
-    P2P_MEASURE_SUBOPTIMALITY_ESTIMATE
+    P2P_MEASURE_SUBOPTIMALITY_ESTIMATE,
+    P2P_MEASURE_SAMPLED_RESIDUAL
 } p2p_measure;
 enum { P2P_MESSAGE_MAX = 512 };
 typedef struct {
@@ -119,6 +120,7 @@ typedef struct {
     int lbfgs_restart;
     int timing_dependent;
     int wrong_gradient;
+    double standard_error;
 } p2p_diagnostics;
 #ifdef __cplusplus
 }

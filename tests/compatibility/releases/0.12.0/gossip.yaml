@@ -11,11 +11,11 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "1!Pry<M*$/l6.L+z<11.=Fcak]nV0RiZ!z/j5Co<"
-    signing-key: "4fN>^H]Wl)p+VUc:1lY&HzZQDCEXzW[iZP9/jZu6"
+    key: "iIZT8G]EP5hz<fN<5rJpUR-W{kuvS(T^KpJx!*Rc"
+    signing-key: "qIgXRwd^8aHGxu{f!%DFHf$KBIFT/w1!(12>V?Lx"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "[l*ldnCLf)y!^)b}x]OLN?7bcQWg>KET$^T^J&lo"
-    signing-key: "HrST73?VW6eot@MYbeG8+sY}JoZ{ppsD&J+C7$:?"
+    key: "A+gSOY$GE.A$+(Ha*bRLAEladO^D5Mhoa[{eFore"
+    signing-key: "n4Yr>ca8Np3D@VTjV-2KZif}2l#y95r7Ww..mcPl"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "61nW@r2dOQ<vXD&-$A[>7o9]VQn[33+CTIX+4Gry"
-    signing-key: "<SSnElpK4uX-3&?VhrLjH33SxKKs$>NpX:Uqs=kA"
+    key: "bQnGGtX{B&{)VxDd&kD5x#]Z7)xZ3Pid%gg([g0%"
+    signing-key: "1K!/DpXrP5}A1]R7(DZPn)6Ed:/{fZk>:f2D$/:p"

@@ -13,8 +13,8 @@ connect-timeout: 14 d
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "Wc-gCOB+b#Mwup8Hnwo..h6r:bGCoeJV4er[a@[2"
-    signing-key: "(Lfi@0kw4.@s[ado[e4wL)r)Iz!^z5cAZ2x0%^Yx"
+    key: "vanZbUuruDWP8:Udo$(::yulefZ/T{X&/uGmKaoB"
+    signing-key: "TK:1TS>A<U<DP+nS!::=wY8</hbk^FaBfn+zI]-7"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "x^HtW8[r99Dod}yXQ]pi?#Oj9DpXw*rys6@Cbtpn"
-    signing-key: "56Pg#D^!G//9V!C@}w@q}XVEoaC5WeNNK?)GZ{Yy"
+    key: "*@yS6ake?rv#zf!iK<$#ML)]CDXEzzY7i)hV3O.)"
+    signing-key: ":(cxm2rQ>[xvPB6M9o@s%fG9v}yGX%32gGrEiRRE"

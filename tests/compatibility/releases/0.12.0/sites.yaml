@@ -19,11 +19,11 @@ columns: |2
 # The nodes in rank order, starting from 0: the address on which each listens, and its public key.
 nodes:
   - endpoint: "tcp://127.0.0.1:5600"
-    key: "9I6jgVRE*5ck?t*yqh+s0$f-%iHf5EkQbBV[jL}N"
-    signing-key: "uFopf=E:7*0%iepTs<W)BhJ*9tM%0s//0aAV]rWb"
+    key: "?idsgBEDVB4&cFjVXLTt5Z&TgW2vRf@l.U7.!1=G"
+    signing-key: "O8?$Lkg6>7!*M[I<6?w^T7$w91[iEFS=6H+prX[W"
   - endpoint: "tcp://127.0.0.1:5601"
-    key: "RXL.#GnfUVY&F[L!nOUOKAOqxF8wo0JB*adIx1k$"
-    signing-key: "6Fhmzfs]D=tNN:+n!p[SQx8RtVm{-^UqK&T.3>i8"
+    key: "4K?=YvC5:Win^/2XB/&7ZVtVCV]vCDw=xjn}lnai"
+    signing-key: "9sepoG&{WOA@yEo)(AeUJS6E3&FViL2g5oHFPV*3"
   - endpoint: "tcp://127.0.0.1:5602"
-    key: "EPge9Arr<#[<cYbCLJ#zpsrTg@2nxIqYt1Lv)[%b"
-    signing-key: "xLq8LW]1=7Y4!N]]Dj3T0)*(zv}hn>0bIzt{L.l7"
+    key: "J}t&}s{xP)sN#erne6)UsOX>fCuErvWcD!LvE8wD"
+    signing-key: "aW1:oJmyBORts7jW[:vSwcCCuQN{5fy*yvmCnGC["

@@ -9,7 +9,7 @@ shard: "own"
 rounds: unlimited
 connect-timeout: 14 d
 max-nodes: 3
-admission-key: "NFuQo2%d.rge<@tHe4ku@cb!FzZ8waOQ+mf(GM60 ac8560f8f7af1d0d9b399ee3"
+admission-key: "M.d31^juPpW74nu=*wO3RV$G2)Su-36#ou{AN<.l 4eb27871078f8d7c92553efb"
 
 # The columns that each site's data set must contain.
 columns: |2
@@ -23,9 +23,9 @@ columns: |2
 nodes:
   - name: "a"
     endpoint: "tcp://127.253.0.1:5600"
-    key: "aKanjkxcZ5u]S:Pe/a4?BYt{@+T)g].i>B?8@]Y:"
-    signing-key: "NFuQo2%d.rge<@tHe4ku@cb!FzZ8waOQ+mf(GM60"
+    key: "yWlNVKhDECd#A/0Ax1Y]>eMY6?W9f+ca}ShYc8My"
+    signing-key: "M.d31^juPpW74nu=*wO3RV$G2)Su-36#ou{AN<.l"
   - name: "b"
     endpoint: "tcp://127.253.0.1:5601"
-    key: "rhop3@Gja-/OBNWdwgHNTF:L%l%TSsKWds}nKF[9"
-    signing-key: "u&V%%5z9%%yz{CLX2d)+F))yQ@Xa6QRJ/j!q#yX@"
+    key: "cEt)WhMCCTOe1vDJeN9xct>kRNRK-W>U[o:J)S[="
+    signing-key: "HHui1dZ*j&:GZ04Rubm{c:N4Il{[sk1}7JbA7ZKF"

@@ -9,7 +9,7 @@ shard: "own"
 rounds: unlimited
 connect-timeout: 14 d
 max-nodes: 3
-admission-key: "NFuQo2%d.rge<@tHe4ku@cb!FzZ8waOQ+mf(GM60 ac8560f8f7af1d0d9b399ee3"
+admission-key: "M.d31^juPpW74nu=*wO3RV$G2)Su-36#ou{AN<.l 4eb27871078f8d7c92553efb"
 
 # The columns that each site's data set must contain.
 columns: |2
@@ -23,13 +23,13 @@ columns: |2
 nodes:
   - name: "a"
     endpoint: "tcp://127.253.0.1:5600"
-    key: "aKanjkxcZ5u]S:Pe/a4?BYt{@+T)g].i>B?8@]Y:"
-    signing-key: "NFuQo2%d.rge<@tHe4ku@cb!FzZ8waOQ+mf(GM60"
+    key: "yWlNVKhDECd#A/0Ax1Y]>eMY6?W9f+ca}ShYc8My"
+    signing-key: "M.d31^juPpW74nu=*wO3RV$G2)Su-36#ou{AN<.l"
   - name: "b"
     endpoint: "tcp://127.253.0.1:5601"
-    key: "rhop3@Gja-/OBNWdwgHNTF:L%l%TSsKWds}nKF[9"
-    signing-key: "u&V%%5z9%%yz{CLX2d)+F))yQ@Xa6QRJ/j!q#yX@"
+    key: "cEt)WhMCCTOe1vDJeN9xct>kRNRK-W>U[o:J)S[="
+    signing-key: "HHui1dZ*j&:GZ04Rubm{c:N4Il{[sk1}7JbA7ZKF"
 
 # The signed peer records that filled or emptied seats. See p2popt-membership(7).
 cards: |
-  aa3e04f2d00035e16fab262179c0e96e969c6314d1f0cbe63e53b45049917a0094cb1261ac66d3d9c5a05c9425db380d12e6fe36d1dcc7966b17924f6cacb40c 2 1 jBYwk@?IUII=vrYDN}rIZiY$Y?r>r9^>CX-)#A@s l=*+tkkCXvERrfQRnz(Kkh:afoCTiso!^mfoYXO0 tcp://127.253.0.1:5602 c
+  fcb1c655a84905d4e0f5d9b801e498de9c152e3324f80fe106b051eea2e3717065cff087ff25c120f6ea2a96308dab8593df95d1a3feadc80a65b8661fe48e04 2 1 ?Ft*D9eVo.Oqc6Sp88[79J%Wy4ey*9WA{#{5DHGF LVM)!A@&EjG</P<ZUsjA4WPq!+=ffoZw*mLR#Q&^ tcp://127.253.0.1:5602 c
