@@ -22,7 +22,7 @@ PKG_PROG_PKG_CONFIG
 PKG_INSTALLDIR
 
 # current:revision:age of libtool. The soname is current - age; see "Compatibility" in CONTRIBUTING.md.
-AC_SUBST([P2P_VERSION_INFO], [7:1:0])
+AC_SUBST([P2P_VERSION_INFO], [8:0:1])
 
 P2P_PACKAGES
 PKG_CHECK_MODULES([CHECK], [check >= 0.15], [],

@@ -27,6 +27,7 @@ old_program_runs() {
             "report: 5 entries, 0 missing, converged" "node: 0 neighbours, converged"
 }
 check "a program and a plug-in with the recorded headers run" old_program_runs -I"$recorded"
+check "and with those of 0.11.0" old_program_runs -I"$recorded-0.11.0"
 
 # One line for each struct of the stable headers: its name, and whether it grows or never changes.
 kinds_of_structs() {

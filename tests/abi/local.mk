@@ -1,6 +1,6 @@
 # `make check-abi` is a part of tools/setup check-all. CONTRIBUTING.md explains when to run `make record-abi`.
 dist_check_SCRIPTS += %D%/abi.sh
-EXTRA_DIST += %D%/recorded
+EXTRA_DIST += %D%/recorded %D%/recorded-0.11.0
 EXTRA_DIST += %D%/old_program.c %D%/old_plugin.c
 
 .PHONY: check-abi record-abi
