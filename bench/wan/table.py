@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Prints the table of doc/PERFORMANCE.md that compares p2popt with its competitors on real TCP.
 
-Run it as root in the build folder. Each cell is the median of three seeds. The runs are mostly idle, so several run at once.
+Run it as root in the build folder. Each cell is the median of three seeds. Several runs take place at once.
 """
 import argparse
 import json
@@ -73,14 +73,14 @@ def measure_all(wanted, jobs, path):
     random.Random(0).shuffle(missing)  # the runs on fast links compute most, and must not coincide
     for data in regression.PROBLEMS:  # the workers inherit the data and the imports
         regression.load(data, 4)
-    if any(" gloo" in command for command in missing):
+    if "gloo" in map(contender, missing):
         import torch.distributed  # noqa: F401
     if any(" mlp " in command for command in missing):
         import train
 
         train.load()
     slow = [command for command in missing if contender(command) in SLOW]
-    short = sorted((command for command in missing if command not in slow), key=contender)  # keeps MPI by itself
+    short = sorted((command for command in missing if command not in slow), key=contender)  # groups the MPI runs
     for group, workers in (short, jobs), (slow, SLOW_JOBS_FACTOR * jobs):
         with multiprocessing.Pool(workers, maxtasksperchild=1) as pool, path.open("a") as file:
             for result in pool.imap_unordered(measure, group):
