@@ -169,11 +169,13 @@ are_separate() {
     # Each descriptor belongs to one node, or to all eight if they have inherited it from this script.
     [ "$(grep -c ' 1 --rank' held)" = 8 ] && ! grep -v -e '^ *1 ' -e '^ *8 ' held
 }
+# The signal waits for a report, because a run that ends before its first round fails.
 spawned() {
-    "$P2POPT" run --nodes 8 --method dgd:step=0.01 --problem quadratic --rounds 4000000 --tolerance 0 --quiet >spawned.out 2>&1 &
+    "$P2POPT" run --nodes 8 --method dgd:step=0.01 --problem quadratic --rounds 4000000 --tolerance 0 --quiet \
+        --report-every 10 --output spawned >spawned.out 2>&1 &
     pid=$!
     started="$started $pid"
-    wait_for 60 are_separate $pid && kill -TERM $pid || return 1
+    wait_for 60 test -s spawned/run.jsonl.part && are_separate $pid && kill -TERM $pid || return 1
     ends $pid 120
     is "$status" 0 status
 }
