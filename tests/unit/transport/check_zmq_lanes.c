@@ -182,6 +182,25 @@ START_TEST(a_copy_overtakes_a_stalled_connection)
 }
 END_TEST
 
+/* An outage ends both connections before the message has arrived. The third could be the fault of the message. */
+START_TEST(a_message_survives_two_outages)
+{
+    open_ends();
+    receive_everything();
+    send_next(&ends[0]);
+    for (int outage = 0; outage < _i; outage++) {
+        disconnect_ends(0);
+        disconnect_ends(1);
+        connect_ends(0);
+        connect_ends(1);
+    }
+    receive_everything();
+    ck_assert_uint_eq(ends[1].got, _i < 3);
+    ck_assert(ends[0].lanes.has_given_up == (_i == 3));
+    close_ends();
+}
+END_TEST
+
 /* The receiver has no messages that could carry its acknowledgements. */
 START_TEST(a_silent_receiver_acknowledges_in_time)
 {
@@ -288,6 +307,7 @@ zmq_lanes_suite(void)
 
     tcase_add_loop_test(tc, messages_arrive_once_and_in_order, 0, 20);
     tcase_add_loop_test(tc, a_copy_overtakes_a_stalled_connection, 0, 2);
+    tcase_add_loop_test(tc, a_message_survives_two_outages, 1, 4);
     tcase_add_test(tc, a_silent_receiver_acknowledges_in_time);
     tcase_add_test(tc, endless_duplicates_are_reported);
     tcase_add_loop_test(tc, forged_heads_leave_the_window_intact, 0, 10);

@@ -9,7 +9,10 @@
  * one long message, whose memory the sender should get back soon.
  */
 enum { OWED_MAX = P2PI_KEPT_MAX / 4 };
-/* A message may be the reason why its connections end, so it is not repeated for ever. */
+/*
+ * A message may be the reason why its connections end, so it is not repeated for ever. Each lane has its own count,
+ * because one outage ends both. Test: a_message_survives_two_outages.
+ */
 enum { FAILURES_MAX = 3 };
 /* Each message in either direction can cause a duplicate or an acknowledgement, and a repetition. */
 enum { CREDIT_PER_MESSAGE = 2, CREDIT_MAX = 8 * P2PI_KEPT_MAX };
@@ -83,7 +86,7 @@ p2pi_lanes_forget(p2pi_lanes *self)
 {
     release_before(self, self->end);
     self->acknowledged = self->of[P2PI_LANE_DIALLED].next = self->of[P2PI_LANE_ACCEPTED].next = 0;
-    self->failures = 0;
+    self->of[P2PI_LANE_DIALLED].failures = self->of[P2PI_LANE_ACCEPTED].failures = 0;
 }
 
 /* ---- sending */
@@ -260,7 +263,7 @@ void
 p2pi_lanes_close(p2pi_lanes *self, p2pi_lane_id k)
 {
     self->of[k].is_open = false;
-    if (k == self->way && self->first < self->end && ++self->failures == FAILURES_MAX) {
+    if (k == self->way && self->first < self->end && ++self->of[k].failures == FAILURES_MAX) {
         p2pi_lanes_forget(self);
         self->has_given_up = true;
     }
@@ -318,7 +321,7 @@ take_acknowledgement(p2pi_lanes *self, uint64_t number)
     if (number <= self->acknowledged || number > self->end)
         return;
     self->acknowledged = number;
-    self->failures = 0;
+    self->of[P2PI_LANE_DIALLED].failures = self->of[P2PI_LANE_ACCEPTED].failures = 0;
     release_before(self, number);
 }
 

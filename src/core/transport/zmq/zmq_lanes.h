@@ -35,8 +35,9 @@ typedef struct {
     bool is_open;
     bool is_suspect; /* it may be dead although it has not ended, and nothing has arrived on it since */
     bool has_introduced;
-    uint32_t told; /* the addressee in that introduction */
-    uint64_t next; /* it has carried the unacknowledged messages before this one */
+    uint32_t told;     /* the addressee in that introduction */
+    uint64_t next;     /* it has carried the unacknowledged messages before this one */
+    unsigned failures; /* its connections that have ended as the way since the last acknowledgement */
 } p2pi_lane;
 
 typedef struct {
@@ -54,7 +55,6 @@ typedef struct {
     size_t kept_bytes;
     uint64_t first, end;   /* numbers of the kept messages */
     uint64_t acknowledged; /* at most `first` */
-    unsigned failures;     /* ways that have ended since the last acknowledgement */
     struct {               /* the neighbour's latest two incarnations, whose last and first frames may be mixed */
         uint32_t incarnation;
         uint64_t expected;
