@@ -33,6 +33,13 @@ static const double LOOSE_FACTOR = 10, LOOSE_ERROR_MAX = 0.3;
 /* Without restart cycles, one check tests so many better points in a row, and aims at this share of its goal. */
 enum { MOVES_MAX = 24 };
 static const double GOAL_SHARE = 0.25;
+/*
+ * The Newton steps leave flatter directions to the valley search. Beside a weakly active constraint, the field has a
+ * false slope of the size of the residual, which would lead far back along them.
+ */
+static const double FIELD_CURVATURE_MIN = 1e-5;
+/* With a field, a run that has stalled below this residual gets one search for a valley. */
+static const double STALL_MAX = 1e-4;
 /* A slope without a minimum can be followed until it is within so many rounding errors of x. */
 enum { RAY_ROUNDINGS = 16 };
 
@@ -47,9 +54,11 @@ struct p2pi_stationary_points {
     unsigned moves;             /* to better points in this check, with a field */
 
     /* Of the run. */
-    size_t valleys;  /* that have had a better point */
-    bool is_blurred; /* the latest has a minimum that noise hides */
-    double *flat;    /* from p2pi_stationarity_note_flat, or NULL */
+    size_t valleys;       /* that have had a better point */
+    bool is_blurred;      /* the latest has a minimum that noise hides */
+    bool has_tried_stall; /* with a field */
+    double *outwards;     /* of the latest better point, as in p2pi_valley_finding */
+    double *flat;         /* from p2pi_stationarity_note_flat, or NULL */
 };
 
 p2pi_stationary_points *
@@ -74,7 +83,10 @@ p2pi_stationarity_start_over(p2pi_judge *self)
 {
     free(self->stationary->flat);
     self->stationary->flat = NULL;
+    free(self->stationary->outwards);
+    self->stationary->outwards = NULL;
     self->stationary->valleys = 0;
+    self->stationary->has_tried_stall = false;
     self->stationary->is_blurred = self->stationarity.has_valley = false;
 }
 
@@ -159,8 +171,9 @@ valley_demand(const p2pi_judge *self)
         .number = self->stationary->valleys,
         .allowed = p2pi_clip(limits_excess ? 0 : LOOSE_FACTOR * sqrt(tolerance), VALLEY_ERROR, LOOSE_ERROR_MAX),
         .value = value,
+        .is_optional = !p2pi_meets_goal(&self->stationary->waiting),
         .gain_min = fmax(of_value, limits_excess ? tolerance : 0),
-        .separates = self->stationary->field != NULL, /* no Newton attempt or Hessian can do so */
+        .field = self->stationary->field, /* no Newton attempt or Hessian then separates the flat directions */
     };
 }
 
@@ -171,8 +184,9 @@ begin_valley(p2pi_judge *self)
     const p2pi_step_space *space = p2pi_stationarity_test_space(self->stationarity.test);
     const bool is_walked =
         space->precond.head->has_matrix && p2pi_check_allows_walks(self) && !isnan(self->stationary->value);
+    const bool is_due = p2pi_meets_goal(&self->stationary->waiting) || self->stationary->field != NULL;
 
-    if (!p2pi_meets_goal(&self->stationary->waiting) || (self->stationary->valleys == 0 && is_walked))
+    if (!is_due || (self->stationary->valleys == 0 && is_walked))
         return P2P_OK;
     allow_probes(self, VALLEY_HOPS);
     return p2pi_valley_search_new(space, valley_demand(self), &self->stationary->valley);
@@ -187,14 +201,30 @@ withhold_success(p2pi_assessment *a)
     a->found.measure = P2P_MEASURE_ERROR_IN_X;
 }
 
+/* The method crawls along a valley whose slope exceeds the goal. One search may end that, but noise would not yield to more. */
+static bool
+has_stalled_close(const p2pi_judge *self, const p2pi_assessment *a)
+{
+    return !self->stationary->has_tried_stall && p2pi_check_has_stalled(&self->s->history) &&
+           a->measure_value <= STALL_MAX;
+}
+
 static bool
 needs_field(const p2pi_judge *self, const p2pi_assessment *a)
 {
     if (p2pi_set_is_preconditionable(self->problem) || !p2pi_check_allows_walks(self) ||
         p2pi_check_was_accepted(self))
         return false;
-    return a->found.measure == P2P_MEASURE_RESIDUAL && (p2pi_meets_goal(a) || self->stationarity.has_failed) &&
+    return a->found.measure == P2P_MEASURE_RESIDUAL &&
+           (p2pi_meets_goal(a) || self->stationarity.has_failed || has_stalled_close(self, a)) &&
            self->facts.contributors == self->facts.tree_size;
+}
+
+/* Returns true if the Newton step must stay on the edge at which a valley has ended. */
+static bool
+is_pressed(const p2pi_judge *self, const p2pi_assessment *a)
+{
+    return self->stationary->moves > 0 && self->stationary->outwards != NULL && !p2pi_meets_goal(a);
 }
 
 /*
@@ -207,6 +237,7 @@ prepare_field(p2pi_judge *self, p2pi_assessment *a)
 {
     p2pi_stationary_points *s = self->stationary;
 
+    s->has_tried_stall |= !self->stationarity.has_failed && !p2pi_meets_goal(a);
     s->moves = self->stationarity.has_failed ? s->moves + 1 : 0;
     if (s->moves > 0 && (s->moves > MOVES_MAX || self->values->is_continuous || !has_time(self))) {
         withhold_success(a);
@@ -214,6 +245,8 @@ prepare_field(p2pi_judge *self, p2pi_assessment *a)
     }
     P2P_TRY(p2pi_prox_field_new(self->problem, p2p_view_of(self->point), p2p_view_of(self->sum), self->sums.blocks,
                                 self->s->evidence.weight, self->work, &s->field));
+    if (is_pressed(self, a))
+        p2pi_prox_field_press(s->field, p2p_view_of(self->sum), s->outwards);
     const p2pi_precond *plain = &s->field->precond;
     const p2pi_measurement m = { .problem = self->problem, .x = plain->origin, .g = plain->gradient };
     const p2pi_scaled_residual r = p2pi_scaled_residual_of(&m, plain, s->field->before);
@@ -222,6 +255,7 @@ prepare_field(p2pi_judge *self, p2pi_assessment *a)
         .allowed = VALLEY_ERROR,
         .hops = (double)self->facts.hops,
         .residual_max = INFINITY,
+        .flattest = FIELD_CURVATURE_MIN,
         .noise = r.slope * (p2pi_meets_goal(a) ? 1 : GOAL_SHARE * a->goal / a->found.measure_value),
     };
 
@@ -239,7 +273,8 @@ p2pi_stationarity_begin(p2pi_judge *self, p2pi_assessment *a, p2pi_judgement *j)
         p2pi_stationarity_release(self);
         return P2P_OK;
     }
-    const bool needs_step = p2pi_stationarity_test_needs_probe(self->stationarity.test);
+    const bool is_stall = s->field != NULL && s->moves == 0 && !p2pi_meets_goal(a);
+    const bool needs_step = !is_stall && p2pi_stationarity_test_needs_probe(self->stationarity.test);
 
     s->waiting = *a;
     s->has_passed = false;
@@ -350,6 +385,18 @@ advance_valley(const p2pi_judge *self, double value, bool hurries)
     return state;
 }
 
+/* Without memory, the Newton steps must do without it. */
+static void
+keep_outwards(const p2pi_judge *self, const double *outwards)
+{
+    p2pi_stationary_points *s = self->stationary;
+
+    free(s->outwards);
+    s->outwards = outwards != NULL ? malloc(self->dim * sizeof *outwards) : NULL;
+    if (s->outwards != NULL)
+        memcpy(s->outwards, outwards, self->dim * sizeof *outwards);
+}
+
 static void
 continue_valley(p2pi_judge *self, p2pi_judgement *j)
 {
@@ -372,7 +419,8 @@ continue_valley(p2pi_judge *self, p2pi_judgement *j)
     } else {
         p2pi_check_log(self, P2P_LOG_NOTICE, "the objective still falls along a very flat direction");
         s->valleys++;
-        s->is_blurred = found.is_blurred;
+        keep_outwards(self, found.outwards);
+        s->is_blurred = found.is_blurred || (s->is_blurred && s->field != NULL); /* it may have other floors */
         self->stationarity.has_valley = true;
         self->s->history = (p2pi_check_history){ 0 }; /* the measure will rise, which is no stall */
         move_to_better_point(self, state, found.point, found.slope, j);
@@ -387,6 +435,11 @@ continue_step(p2pi_judge *self, p2pi_judgement *j)
     const p2pi_step_state state = p2pi_stationarity_test_take(test, gradient_of(self), is_last);
     const bool passes = state == P2PI_STEP_IS_SHORT && p2pi_meets_goal(&self->stationary->waiting);
 
+    if (state == P2PI_STEP_IS_LONG && is_pressed(self, &self->stationary->waiting)) { /* against the wrong face */
+        keep_outwards(self, NULL);
+        move_to_better_point(self, state, p2pi_stationarity_test_origin(test), 0, j);
+        return P2P_OK;
+    }
     if (passes)
         P2P_TRY(begin_valley(self));
     if ((state == P2PI_STEP_NEEDS_PROBE && !is_last) || self->stationary->valley != NULL)

@@ -8,7 +8,7 @@
 #include <p2popt/internal/problem_details.h>
 #include <stdlib.h>
 
-enum { VECTORS = 5 };
+enum { VECTORS = 6 };
 
 static double
 step_of(const p2pi_prox_field *self, size_t k)
@@ -50,10 +50,10 @@ p2pi_prox_field_value(p2pi_prox_field *self, p2p_view y, p2p_view g)
     if (p2p_vec_first_nonfinite(g) < g.dim)
         return g;
     for (size_t k = 0; k < g.dim; k++)
-        self->before[k] = p2p_vec_get(y, k) - step_of(self, k) * p2p_vec_get(g, k);
+        self->before[k] = p2p_vec_get(y, k) - step_of(self, k) * p2p_vec_get(g, k) + self->push[k];
     apply_prox(self);
     for (size_t k = 0; k < g.dim; k++) {
-        const double effect = self->before[k] - self->after[k] + self->shift[k];
+        const double effect = self->before[k] - self->after[k] - self->push[k] + self->shift[k];
 
         self->value[k] = p2p_vec_get(g, k) + effect / step_of(self, k);
     }
@@ -76,9 +76,41 @@ p2pi_prox_field_place(p2pi_prox_field *self, p2p_vec point)
 }
 
 void
+p2pi_prox_field_force(const p2pi_prox_field *self, const double *move, double *out)
+{
+    for (size_t k = 0; k < self->precond.dim; k++)
+        out[k] = move[k] / step_of(self, k);
+}
+
+void
 p2pi_prox_field_return(p2pi_prox_field *self)
 {
     p2p_vec_zero(vec(self->precond.dim, self->shift));
+    p2p_vec_zero(vec(self->precond.dim, self->push));
+}
+
+static void
+evaluate_at_origin(p2pi_prox_field *self, p2p_view g)
+{
+    const size_t dim = g.dim;
+
+    p2p_vec_zero(vec(dim, self->shift));
+    p2p_vec_convert(vec(dim, self->precond.gradient),
+                    p2pi_prox_field_value(self, view(dim, self->precond.origin), g));
+    p2p_vec_sub(vec(dim, self->normal), view(dim, self->before), view(dim, self->after));
+}
+
+/* Only the part that the prox undoes is normal to the set at x. Any other would move the solution. */
+void
+p2pi_prox_field_press(p2pi_prox_field *self, p2p_view g, const double *outwards)
+{
+    const size_t dim = g.dim;
+    const p2p_vec push = vec(dim, self->push);
+
+    p2p_vec_combine(push, 1, view(dim, self->precond.origin), 1, view(dim, outwards));
+    p2pi_prox_field_place(self, push);
+    p2p_vec_copy(push, view(dim, self->shift));
+    evaluate_at_origin(self, g);
 }
 
 p2p_status
@@ -100,12 +132,12 @@ p2pi_prox_field_new(p2p_problem *problem, p2p_view x, p2p_view g, const p2pi_blo
                                .before = v + 2 * dim,
                                .after = v + 3 * dim,
                                .value = v + 4 * dim,
+                               .push = v + 5 * dim,
                                .work = work };
     p2pi_residual_steps(problem, x, sums, weight, self->before);
     for (size_t k = 0; k < dim; k++)
         self->precond.scales[k] = p2pi_scale_of(sqrt(self->before[k]));
     p2p_vec_convert(vec(dim, self->precond.origin), x);
-    p2p_vec_convert(vec(dim, self->precond.gradient), p2pi_prox_field_value(self, x, g));
-    p2p_vec_sub(vec(dim, self->normal), view(dim, self->before), view(dim, self->after));
+    evaluate_at_origin(self, g);
     return P2P_OK;
 }

@@ -25,6 +25,8 @@ enum { ROUGH_MARGIN = 8, SETBACKS_MAX = 2 };
 static const double RESOLUTION = 1e-9;
 /* Beginning again must shorten the displacement by this factor. */
 enum { SHORTENING_MIN = 8 };
+/* Rounding errors of f, as a multiple of the machine epsilon. */
+enum { VALUE_ROUNDINGS = 16 };
 
 static double
 length_of(const p2pi_valley_floor *self, const double *v)
@@ -39,7 +41,6 @@ begin_displacement(p2pi_valley_floor *self, double length)
     self->kept = 1;
     self->least = self->lowest = self->residual = INFINITY;
     self->is_returning = false;
-    self->is_conjugate = self->excluded == 0;
     p2pi_step_at_random(self->space, self->demand.start, self->demand.number + self->excluded, self->direction);
     for (size_t k = 0; self->demand.flat != NULL && k < self->space->dim; k++)
         self->direction[k] = self->direction[k] != 0 ? self->demand.flat[k] : 0;
@@ -72,12 +73,36 @@ p2pi_valley_floor_begin(p2pi_valley_floor *self, const p2pi_step_space *space, p
      */
     begin_displacement(self, sqrt(sqrt(self->epsilon * fmax(self->magnitude / self->span, 1))) * self->span);
     p2pi_step_gradient(space, view(dim, space->precond.gradient), self->g);
+    self->steepness = p2pi_step_slope(space, self->g);
     return isnormal(self->length / length_of(self, self->direction));
+}
+
+void
+p2pi_valley_floor_move(p2pi_valley_floor *self, const p2pi_step_space *space)
+{
+    self->space = space;
+    self->setbacks = 0;
+    begin_displacement(self, self->length);
+    p2pi_step_gradient(space, view(space->dim, space->precond.gradient), self->g);
+}
+
+/* Every probe needs this, or the way back would end on the flattest floor again. */
+static void
+remove_earlier_floors(p2pi_valley_floor *self)
+{
+    const size_t dim = self->space->dim;
+
+    for (unsigned i = 0; i < self->excluded; i++) {
+        const double *v = p2pi_valley_floor_excluded(self, i);
+
+        p2p_vec_axpy(vec(dim, self->direction), -dot(dim, v + dim, self->direction), view(dim, v));
+    }
 }
 
 void
 p2pi_valley_floor_probe(p2pi_valley_floor *self, p2p_vec out)
 {
+    remove_earlier_floors(self);
     const double share = self->length / length_of(self, self->direction);
 
     if (self->is_returning) {
@@ -95,8 +120,21 @@ p2pi_valley_floor_probe(p2pi_valley_floor *self, p2p_vec out)
 bool
 p2pi_valley_floor_is_flat(const p2pi_valley_floor *self, double curvature)
 {
-    return (self->demand.separates && curvature <= RESOLUTION) ||
-           curvature * self->allowed_step <= p2pi_step_slope(self->space, self->g) + self->epsilon * self->size;
+    return (self->demand.field != NULL && curvature <= RESOLUTION) ||
+           curvature * self->allowed_step <= self->steepness + self->epsilon * self->size;
+}
+
+double
+p2pi_valley_floor_rounding(const p2pi_valley_floor *self, double length)
+{
+    return self->epsilon * length / sqrt((double)self->space->dim);
+}
+
+/* Finite differences have a biased slope, which the objective does not confirm. */
+bool
+p2pi_valley_floor_contradicts(const p2pi_valley_floor *self, double change, double value)
+{
+    return value - self->demand.value > change / 2 + VALUE_ROUNDINGS * self->epsilon * fabs(self->demand.value);
 }
 
 /* This uses the polarisation identity. */
@@ -220,8 +258,8 @@ try_shorten(p2pi_valley_floor *self, double curvature)
  * lengthened and measured again, which also follows the kinks of a Hessian (seed 570897) and restarts conjugate
  * gradients that noise has stopped (seed 583331).
  */
-static bool
-continue_return(p2pi_valley_floor *self, bool hurries)
+bool
+p2pi_valley_floor_take(p2pi_valley_floor *self, bool hurries)
 {
     const size_t dim = self->space->dim;
     const bool is_measured = !self->is_returning;
@@ -263,49 +301,24 @@ continue_return(p2pi_valley_floor *self, bool hurries)
 
 /* ---- further floors */
 
+const double *
+p2pi_valley_floor_excluded(const p2pi_valley_floor *self, size_t i)
+{
+    return self->earlier + 2 * self->space->dim * i;
+}
+
 bool
 p2pi_valley_floor_exclude(p2pi_valley_floor *self)
 {
     const size_t dim = self->space->dim;
-
-    if (self->excluded == P2PI_EXCLUDED_FLOORS_MAX)
-        return false;
-    double *v = self->earlier + 2 * dim * self->excluded++, *product = v + dim;
+    double *v = self->earlier + 2 * dim * self->excluded++;
 
     memcpy(v, self->along, dim * sizeof *v);
-    p2p_vec_sub(vec(dim, product), view(dim, self->change), view(dim, self->g));
-    p2p_vec_scale(vec(dim, product), 1 / dot(dim, v, product));
+    p2pi_prox_field_force(self->demand.field, v, v + dim);
     self->setbacks = 0;
     begin_displacement(self, self->length);
-    return true;
-}
+    const double whole = length_of(self, self->direction);
 
-/*
- * Remove the earlier floors from this one, by Gram-Schmidt in the inner product of H. This must wait for the floor,
- * because the steep directions would multiply the errors of H v. Returns true if enough remains for the way back to
- * continue, which removes the steep directions from the remainder too.
- */
-static bool
-conjugate(p2pi_valley_floor *self)
-{
-    const size_t dim = self->space->dim;
-
-    measure(self, self->along);
-    for (unsigned i = 0; i < self->excluded; i++) {
-        const double *v = self->earlier + 2 * dim * i;
-
-        p2p_vec_axpy(vec(dim, self->direction), -dot(dim, v + dim, self->direction), view(dim, v));
-    }
-    self->is_conjugate = true;
-    self->kept = length_of(self, self->direction);
-    self->least = self->residual = INFINITY;
-    return self->kept > p2pi_least_component(dim);
-}
-
-bool
-p2pi_valley_floor_take(p2pi_valley_floor *self, bool hurries)
-{
-    if (!continue_return(self, hurries))
-        return false;
-    return self->is_conjugate || !p2pi_valley_floor_is_flat(self, self->least) || !conjugate(self);
+    remove_earlier_floors(self);
+    return length_of(self, self->direction) > p2pi_least_component(dim) * whole;
 }

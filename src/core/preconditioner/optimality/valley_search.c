@@ -2,6 +2,7 @@
 #include "core/preconditioner/optimality/valley_search.h"
 
 #include "core/base/numeric/double_vectors.h"
+#include "core/preconditioner/optimality/flat_subspace.h"
 #include "core/preconditioner/optimality/slope_samples.h"
 
 #include <math.h>
@@ -13,26 +14,21 @@
 static const double TRAVEL_SHARE = 0.25;
 /* The slope is averaged over points within this share of the span. */
 static const double CLOUD_SHARE = 1e-3;
-/* A slope counts above this multiple of its noise. */
-enum { NOISE_MARGIN = 3 };
-/* A slope without a minimum needs more, because it ends the run. Test: test_a_solved_problem_gets_no_expensive_hessian. */
+/*
+ * A slope without a minimum needs more than the usual margin, because it ends the run.
+ * Test: test_a_solved_problem_gets_no_expensive_hessian.
+ */
 enum { RAY_MARGIN = 10 };
-/* Each stride is this many times as long as the previous one, up to so many spans. */
-enum { GROWTH = 8, SPANS_MAX = 16 };
-/* H u is measured over this share of the span. */
-static const double MEASURING_SHARE = 0.25;
-/* A floor is level unless its slope then changes by this multiple of what the noise and the sides explain. */
-enum { LEVEL_MARGIN = 8 };
-/* Rounding errors of f, as a multiple of the machine epsilon. */
-enum { VALUE_ROUNDINGS = 16 };
 
 struct p2pi_valley_search {
     p2pi_valley_floor floor;
-    enum { FINDING_FLOOR, SAMPLING, STRIDING, MEASURING } stage;
+    enum { FINDING_FLOOR, SAMPLING, STRIDING, IN_SUBSPACE } stage;
+    p2pi_flat_subspace subspace; /* only with a field */
     p2pi_slope_samples here;     /* at x */
     p2pi_slope_samples entrance; /* at the place on the floor that is nearest to x_0 */
     p2pi_slope_samples *sampled; /* one of the two */
     double slope, error, noise;  /* the mean at x, its standard error, and the noise of one sample */
+    bool has_floor;              /* the first way back has found one */
     double stride;
     double reached, reached_slope; /* the longest stride with a clear slope */
     bool has_faded;                /* some stride has had less than half of the slope at x */
@@ -40,18 +36,34 @@ struct p2pi_valley_search {
     double memory[];
 };
 
+/* Returns true, and hands the search over, if there is a field and x is at its edge. */
+static bool
+meets_edge(p2pi_valley_search *self, const double *direction)
+{
+    if (self->floor.demand.field == NULL ||
+        !p2pi_flat_subspace_prepare(&self->subspace, &self->floor, direction, self->memory))
+        return false;
+    self->stage = IN_SUBSPACE;
+    return true;
+}
+
 p2p_status
 p2pi_valley_search_new(const p2pi_step_space *space, p2pi_valley_demand demand, p2pi_valley_search **out)
 {
-    p2pi_valley_search *self = calloc(1, sizeof *self + P2PI_FLOOR_VECTORS * space->dim * sizeof(double));
+    const size_t of_subspace = demand.field != NULL ? P2PI_SUBSPACE_VECTORS : 0;
+    const size_t vectors =
+        of_subspace + P2PI_FLOOR_VECTORS + (demand.field != NULL ? 2 * P2PI_EXCLUDED_FLOORS_MAX : 0);
+    p2pi_valley_search *self = calloc(1, sizeof *self + vectors * space->dim * sizeof(double));
 
     *out = NULL;
     if (self == NULL)
         return p2p_fail(P2P_ENOMEM, "no memory to test a stationary point of %zu parameters", space->dim);
-    if (p2pi_valley_floor_begin(&self->floor, space, demand, self->memory))
-        *out = self;
-    else
+    if (!p2pi_valley_floor_begin(&self->floor, space, demand, self->memory + of_subspace * space->dim)) {
         free(self);
+        return P2P_OK;
+    }
+    meets_edge(self, self->floor.direction);
+    *out = self;
     return P2P_OK;
 }
 
@@ -64,6 +76,10 @@ p2pi_valley_search_probe(p2pi_valley_search *self, p2p_vec out)
         p2pi_valley_floor_probe(floor, out);
         return;
     }
+    if (self->stage == IN_SUBSPACE) {
+        p2pi_flat_subspace_probe(&self->subspace, out);
+        return;
+    }
     const double step = self->stage == SAMPLING ? p2pi_slope_samples_place(self->sampled) : self->stride;
 
     p2pi_step_place(floor->space, floor->space->precond.origin, step, floor->along, out, floor->move);
@@ -72,30 +88,34 @@ p2pi_valley_search_probe(p2pi_valley_search *self, p2p_vec out)
 bool
 p2pi_valley_search_is_suspect(const p2pi_valley_search *self)
 {
-    return self->floor.excluded > 0 || p2pi_valley_floor_is_flat(&self->floor, self->floor.lowest);
+    return p2pi_valley_search_floors(self) > 1 || p2pi_valley_floor_is_flat(&self->floor, self->floor.lowest);
 }
 
 unsigned
 p2pi_valley_search_floors(const p2pi_valley_search *self)
 {
-    return self->floor.excluded + 1;
+    return 1 + (self->stage == IN_SUBSPACE && self->has_floor) + self->floor.excluded;
 }
 
 static p2pi_step_state
 begin_samples(p2pi_valley_search *self)
 {
+    if (!p2pi_valley_floor_is_flat(&self->floor, self->floor.least))
+        return P2PI_STEP_IS_SHORT;
+    self->has_floor = true;
+    if (meets_edge(self, self->floor.along))
+        return P2PI_STEP_NEEDS_PROBE;
     self->stage = SAMPLING;
     self->here = self->entrance = (p2pi_slope_samples){ .radius = CLOUD_SHARE * self->floor.span };
     self->entrance.centre = p2pi_valley_floor_place_of_start(&self->floor);
     self->sampled = &self->here;
-    return p2pi_valley_floor_is_flat(&self->floor, self->floor.least) ? P2PI_STEP_NEEDS_PROBE : P2PI_STEP_IS_SHORT;
+    return P2PI_STEP_NEEDS_PROBE;
 }
 
-/* Returns the error of a slope that comes from rounding a vector of this length. */
 static double
 least_noise(const p2pi_valley_search *self, double length)
 {
-    return self->floor.epsilon * length / sqrt((double)self->floor.space->dim) / NOISE_MARGIN;
+    return p2pi_valley_floor_rounding(&self->floor, length) / P2PI_NOISE_MARGIN;
 }
 
 /*
@@ -170,13 +190,13 @@ next_batch(p2pi_valley_search *self)
         isfinite(allowed_blur(self)) && fabs(self->entrance.centre) > TRAVEL_SHARE * self->floor.span;
     const double z = significance(self);
 
-    if (!self->floor.is_single || fabs(self->slope) >= NOISE_MARGIN * self->noise)
+    if (!self->floor.is_single || fabs(self->slope) >= P2PI_NOISE_MARGIN * self->noise)
         return NULL;
-    if (has_travelled && self->entrance.count < self->here.count && z < NOISE_MARGIN)
+    if (has_travelled && self->entrance.count < self->here.count && z < P2PI_NOISE_MARGIN)
         return &self->entrance;
     if (p2pi_slope_samples_are_full(&self->here))
         return NULL;
-    if (z >= NOISE_MARGIN)
+    if (z >= P2PI_NOISE_MARGIN)
         return blur(self, secant_curvature(self)) > allowed_blur(self) / 2 ? &self->here : NULL;
     const bool leans =
         fabs(self->slope) > self->error && self->error > self->floor.least * self->floor.allowed_step / 2;
@@ -239,20 +259,17 @@ take_sample(p2pi_valley_search *self, double slope, bool hurries)
     if (self->slope > 0)
         p2p_vec_scale(vec(self->floor.space->dim, self->floor.along), -1);
     self->slope = self->reached_slope = -fabs(self->slope);
-    if (significance(self) >= NOISE_MARGIN && -self->slope < NOISE_MARGIN * self->error)
+    if (significance(self) >= P2PI_NOISE_MARGIN && -self->slope < P2PI_NOISE_MARGIN * self->error)
         return locate_minimum(self);
     self->stage = STRIDING;
     self->stride = self->floor.allowed_step;
     return P2PI_STEP_NEEDS_PROBE;
 }
 
-/* Finite differences have a biased slope, which the objective does not confirm. */
 static bool
 is_contradicted(const p2pi_valley_search *self, double slope, double value)
 {
-    const double rounding = VALUE_ROUNDINGS * self->floor.epsilon * fabs(self->floor.demand.value);
-
-    return slope < 0 && value - self->floor.demand.value > fmax(self->slope, slope) * self->stride / 2 + rounding;
+    return slope < 0 && p2pi_valley_floor_contradicts(&self->floor, fmax(self->slope, slope) * self->stride, value);
 }
 
 /*
@@ -275,18 +292,23 @@ promises_gain(const p2pi_valley_search *self, double slope, double value)
 static p2pi_step_state
 take_stride(p2pi_valley_search *self, double slope, double value)
 {
-    const double margin = NOISE_MARGIN * self->noise * (1 + self->stride / self->floor.size);
-    const bool has_slope = self->reached_slope < -NOISE_MARGIN * self->error;
-    const bool is_last = self->stride >= SPANS_MAX * self->floor.span && !promises_gain(self, slope, value);
+    const double margin = P2PI_NOISE_MARGIN * self->noise * (1 + self->stride / self->floor.size);
+    const bool has_slope = self->reached_slope < -P2PI_NOISE_MARGIN * self->error;
+    const bool is_last =
+        self->stride >= P2PI_VALLEY_SPANS_MAX * self->floor.span && !promises_gain(self, slope, value);
 
     if (is_contradicted(self, slope, value) || !(has_slope || slope < -margin))
         return P2PI_STEP_IS_SHORT;
     /* In floats, the margin grows as fast as a faint curvature raises the slope. Test: seed 590609. */
-    const double last_margin = NOISE_MARGIN * self->noise + slope_of_sides(self, self->stride);
+    const double last_margin = P2PI_NOISE_MARGIN * self->noise + slope_of_sides(self, self->stride);
 
     if (slope > (is_last && self->floor.is_single ? last_margin : margin)) {
         const double curvature = (slope - self->reached_slope) / (self->stride - self->reached);
 
+        if (self->floor.demand.field != NULL && -self->slope > P2PI_NOISE_MARGIN * self->noise) {
+            self->stage = IN_SUBSPACE;
+            return P2PI_STEP_NEEDS_PROBE;
+        }
         self->finding.is_blurred = blur(self, curvature) > allowed_blur(self);
         return settle_at(self, self->reached - self->reached_slope / curvature, P2PI_STEP_IS_LONG);
     }
@@ -304,35 +326,7 @@ take_stride(p2pi_valley_search *self, double slope, double value)
         self->reached = self->stride;
         self->reached_slope = slope;
     }
-    self->stride *= GROWTH;
-    return P2PI_STEP_NEEDS_PROBE;
-}
-
-/*
- * A floor is a random mixture of all flat directions, so the most curved of them can end the fall at once, however far
- * the minimum is along the others. After a floor has passed, one more stride therefore measures H u. It leads towards
- * the entrance, where the feasible set has most room. Test: test_a_valley_hides_no_flatter_one.
- */
-static p2pi_step_state
-begin_measurement(p2pi_valley_search *self)
-{
-    self->stage = MEASURING;
-    self->stride = copysign(MEASURING_SHARE * self->floor.span, p2pi_valley_floor_place_of_start(&self->floor));
-    return P2PI_STEP_NEEDS_PROBE;
-}
-
-/* Continue with a conjugate floor, unless this one is level, and with it all the directions that it mixes. */
-static p2pi_step_state
-take_measurement(p2pi_valley_search *self, double slope)
-{
-    const double rise = slope - dot(self->floor.space->dim, self->floor.along, self->floor.g);
-    const double explained = self->noise + slope_of_sides(self, fabs(self->stride));
-
-    if (!(copysign(1, self->stride) * rise > LEVEL_MARGIN * explained) || !p2pi_valley_floor_exclude(&self->floor))
-        return P2PI_STEP_IS_SHORT;
-    self->stage = FINDING_FLOOR;
-    self->reached = 0;
-    self->has_faded = false;
+    self->stride *= P2PI_VALLEY_GROWTH;
     return P2PI_STEP_NEEDS_PROBE;
 }
 
@@ -345,17 +339,13 @@ p2pi_valley_search_take(p2pi_valley_search *self, p2p_view g, double value, bool
     if (p2p_vec_first_nonfinite(g) < dim)
         return P2PI_STEP_IS_SHORT;
     p2pi_step_gradient(self->floor.space, g, self->floor.change);
+    if (self->stage == IN_SUBSPACE)
+        return p2pi_flat_subspace_take(&self->subspace, value, hurries, &self->finding);
     if (self->stage == FINDING_FLOOR)
         return p2pi_valley_floor_take(&self->floor, hurries) ? begin_samples(self) : P2PI_STEP_NEEDS_PROBE;
     const double slope = dot(dim, self->floor.along, self->floor.change);
 
-    if (self->stage == MEASURING)
-        return take_measurement(self, slope);
-    const p2pi_step_state state =
-        self->stage == SAMPLING ? take_sample(self, slope, hurries) : take_stride(self, slope, value);
-    const bool has_passed = state == P2PI_STEP_IS_SHORT && !self->finding.is_blurred;
-
-    return has_passed && self->floor.demand.separates ? begin_measurement(self) : state;
+    return self->stage == SAMPLING ? take_sample(self, slope, hurries) : take_stride(self, slope, value);
 }
 
 p2pi_valley_finding

@@ -8,6 +8,7 @@
  *    Floats can hide the slope. If the run has come along the valley, the slope at its *entrance*, beside the initial
  *    point, then tells a level floor from one whose minimum is merely blurred.
  *
+ * With a ball or a user-defined prox, flat_subspace.h takes over at the change of sign, or at the edge of the set.
  * Each product with the Hessian takes one summed gradient, so the search needs no matrix and no objective.
  * Tests: seeds 570527 and 570771, and those from 6000000, of tests/campaigns/transformed_problems.py.
  */
@@ -28,12 +29,6 @@ p2pi_step_state p2pi_valley_search_take(p2pi_valley_search *self, p2p_view g, do
 bool p2pi_valley_search_is_suspect(const p2pi_valley_search *self);
 /** Returns the number of floors that it has tested or is looking for. */
 unsigned p2pi_valley_search_floors(const p2pi_valley_search *self);
-
-typedef struct {
-    p2p_view point;  /* a better one than x */
-    double slope;    /* at x, in the scaled variables */
-    bool is_blurred; /* the noise of the slope leaves more than the allowed error */
-} p2pi_valley_finding;
 
 /** After P2PI_STEP_IS_SHORT, only is_blurred has a meaning. */
 p2pi_valley_finding p2pi_valley_search_finding(const p2pi_valley_search *self);
