@@ -212,6 +212,12 @@ def test_a_valley_in_a_ball_does_not_stall_the_run(curvature, seed):
     assert result.success and error < 0.01
 
 
+def test_a_stalled_run_reaches_a_distant_minimum_in_a_ball():
+    gradients = [lambda x: 1e-9 * (x.sum() - 100) + (x[0] - x[1] - 1) * np.array([1, -1])] * 2
+    result = p2popt.minimize(None, np.zeros(2), jac=gradients, set="ball:r=100", rounds=3000)
+    assert result.success and np.allclose(result.x, [50.5, 49.5], rtol=0.01)
+
+
 def test_a_surface_with_many_flat_directions_fails_the_run():
     result, _ = valley_on_a_surface(np.geomspace(1e-11, 1e-13, 10), 1e-12, 0, dim=14)
     assert not result.success and result.verdict.reason == "precision"

@@ -51,6 +51,7 @@ struct p2pi_stationary_points {
     bool has_passed;            /* the evaluation point is the tested one again */
     p2pi_valley_search *valley; /* follows the Newton step */
     p2pi_prox_field *field;     /* in place of the gradient, with a ball or a user-defined prox; otherwise NULL */
+    bool is_midway;             /* the latest better point has a slope that continues */
     unsigned moves;             /* to better points in this check, with a field */
 
     /* Of the run. */
@@ -273,7 +274,8 @@ p2pi_stationarity_begin(p2pi_judge *self, p2pi_assessment *a, p2pi_judgement *j)
         p2pi_stationarity_release(self);
         return P2P_OK;
     }
-    const bool is_stall = s->field != NULL && s->moves == 0 && !p2pi_meets_goal(a);
+    /* A Newton step would not follow the slope that keeps this point from its goal. */
+    const bool is_stall = s->field != NULL && (s->moves == 0 || s->is_midway) && !p2pi_meets_goal(a);
     const bool needs_step = !is_stall && p2pi_stationarity_test_needs_probe(self->stationarity.test);
 
     s->waiting = *a;
@@ -317,6 +319,7 @@ move_to_better_point(p2pi_judge *self, p2pi_step_state state, p2p_view point, do
     if (self->stationary->field != NULL)
         p2pi_prox_field_place(self->stationary->field, self->sum);
     p2pi_stationarity_release(self);
+    self->stationary->is_midway = state == P2PI_STEP_IS_ENDLESS;
     self->stationarity.has_failed = true;
     self->s->request.is_trial = false;
     self->s->backtracks = 0;
