@@ -218,6 +218,16 @@ def test_a_stalled_run_reaches_a_distant_minimum_in_a_ball():
     assert result.success and np.allclose(result.x, [50.5, 49.5], rtol=0.01)
 
 
+def test_a_valley_in_a_ball_is_followed_beside_an_undefined_region():
+    """The ellipsoid method first overshoots along the more curved of two flat directions."""
+
+    def gradient(x):
+        return np.array([1e-11, 1e-12, 1]) * (x - [0.3, 3, 1]) if x[0] < 0.5 else np.full(3, np.nan)
+
+    result = p2popt.minimize(None, np.zeros(3), jac=[gradient] * 2, set="ball:r=20")
+    assert result.success and np.allclose(result.x, [0.3, 3, 1], atol=0.03)
+
+
 def test_a_surface_with_many_flat_directions_fails_the_run():
     result, _ = valley_on_a_surface(np.geomspace(1e-11, 1e-13, 10), 1e-12, 0, dim=14)
     assert not result.success and result.verdict.reason == "precision"

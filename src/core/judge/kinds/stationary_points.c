@@ -202,12 +202,15 @@ withhold_success(p2pi_assessment *a)
     a->found.measure = P2P_MEASURE_ERROR_IN_X;
 }
 
-/* The method crawls along a valley whose slope exceeds the goal. One search may end that, but noise would not yield to more. */
+/*
+ * The method crawls along a valley whose slope exceeds the goal. One search may end that, but noise would not yield to
+ * more, and a service could not return the result. Test: test_a_valley_in_a_ball_does_not_stall_the_run.
+ */
 static bool
 has_stalled_close(const p2pi_judge *self, const p2pi_assessment *a)
 {
-    return !self->stationary->has_tried_stall && p2pi_check_has_stalled(&self->s->history) &&
-           a->measure_value <= STALL_MAX;
+    return !self->stationary->has_tried_stall && !self->values->is_continuous &&
+           p2pi_check_has_stalled(&self->s->history) && a->measure_value <= STALL_MAX;
 }
 
 static bool
@@ -216,9 +219,9 @@ needs_field(const p2pi_judge *self, const p2pi_assessment *a)
     if (p2pi_set_is_preconditionable(self->problem) || !p2pi_check_allows_walks(self) ||
         p2pi_check_was_accepted(self))
         return false;
-    return a->found.measure == P2P_MEASURE_RESIDUAL &&
-           (p2pi_meets_goal(a) || self->stationarity.has_failed || has_stalled_close(self, a)) &&
-           self->facts.contributors == self->facts.tree_size;
+    const bool is_due = p2pi_meets_goal(a) || self->stationarity.has_failed || has_stalled_close(self, a);
+
+    return a->found.measure == P2P_MEASURE_RESIDUAL && is_due && self->facts.contributors == self->facts.tree_size;
 }
 
 /* Returns true if the Newton step must stay on the edge at which a valley has ended. */

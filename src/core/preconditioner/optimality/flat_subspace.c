@@ -90,6 +90,8 @@ p2pi_flat_subspace_prepare(p2pi_flat_subspace *self, p2pi_valley_floor *floor, c
     self->base.precond.gradient = memory + 3 * dim;
     const bool is_at_edge = find_way_inside(self, direction) && is_released(self);
 
+    self->stage = is_at_edge ? P2PI_SUBSPACE_AT_BASE : P2PI_SUBSPACE_SAMPLING;
+    self->samples.radius = INSIDE_SHARE * floor->length;
     if (!is_at_edge)
         p2p_vec_zero(vec(dim, self->point));
     p2pi_step_place(self->space, self->space->precond.origin, INSIDE_SHARE, self->point, vec(dim, self->inside),
@@ -265,11 +267,10 @@ conclude(p2pi_flat_subspace *self, p2pi_step_state state, p2pi_valley_finding *f
 }
 
 static p2pi_step_state
-take_cut(p2pi_flat_subspace *self, double value, p2pi_valley_finding *finding)
+review_cut(p2pi_flat_subspace *self, p2pi_valley_finding *finding)
 {
     const p2pi_valley_floor *floor = self->floor;
 
-    cut_at_probe(self, value);
     if (self->first_slope <= P2PI_NOISE_MARGIN * self->noise)
         return P2PI_STEP_IS_SHORT;
     const double distance = norm(self, self->ellipsoid.centre), radius = p2pi_ellipsoid_radius(&self->ellipsoid);
@@ -362,7 +363,6 @@ take_floor(p2pi_flat_subspace *self)
         return add_to_basis(self);
     self->stage = P2PI_SUBSPACE_SAMPLING;
     p2p_vec_scale(push_of(self), INSIDE_SHARE); /* it cancels the slope that an imperfect floor has there */
-    self->samples.radius = INSIDE_SHARE * floor->length;
     return P2PI_STEP_NEEDS_PROBE;
 }
 
@@ -377,6 +377,16 @@ p2pi_flat_subspace_take(p2pi_flat_subspace *self, double value, bool hurries, p2
     case P2PI_SUBSPACE_SAMPLING:
         return take_sample(self);
     default:
-        return take_cut(self, value, finding);
+        cut_at_probe(self, value);
+        return review_cut(self, finding);
     }
+}
+
+p2pi_step_state
+p2pi_flat_subspace_retreat(p2pi_flat_subspace *self, p2pi_valley_finding *finding)
+{
+    if (self->stage != P2PI_SUBSPACE_CUTTING)
+        return P2PI_STEP_IS_SHORT;
+    p2pi_ellipsoid_cut(&self->ellipsoid, self->ellipsoid.centre);
+    return review_cut(self, finding);
 }

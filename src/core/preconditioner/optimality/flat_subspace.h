@@ -42,7 +42,7 @@ typedef struct {
 
 /**
  * Borrows a floor that has a field and is between two searches, and memory for P2PI_SUBSPACE_VECTORS vectors. Returns
- * true if a short step in this direction meets an edge.
+ * true if a short step in this direction meets an edge. Otherwise the search can only begin with a floor that is known.
  */
 bool p2pi_flat_subspace_prepare(p2pi_flat_subspace *self, p2pi_valley_floor *floor, const double *direction,
                                 double *memory);
@@ -51,5 +51,7 @@ void p2pi_flat_subspace_probe(p2pi_flat_subspace *self, p2p_vec out);
 /** Take the field there from the floor's `change`, and the mean f. Sets *finding at the end. */
 p2pi_step_state p2pi_flat_subspace_take(p2pi_flat_subspace *self, double value, bool hurries,
                                         p2pi_valley_finding *finding);
+/** The same, if the probe lies outside the domain of f. */
+p2pi_step_state p2pi_flat_subspace_retreat(p2pi_flat_subspace *self, p2pi_valley_finding *finding);
 
 #endif

@@ -292,7 +292,11 @@ p2pi_valley_floor_take(p2pi_valley_floor *self, bool hurries)
     }
     if (!is_over && isnormal(length_of(self, self->direction)))
         return false;
-    if (!is_measured && curvature < self->least) {
+    /* If the steps have cancelled u, its rounding errors must not replace a floor, or enter a basis. */
+    const bool is_cancelled = length < sqrt(self->epsilon) * self->length &&
+                              (self->excluded > 0 || p2pi_valley_floor_is_flat(self, self->least));
+
+    if (!is_measured && curvature < self->least && !is_cancelled) {
         self->least = curvature;
         set_floor(self, self->u);
     }

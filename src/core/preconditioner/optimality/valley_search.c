@@ -284,6 +284,16 @@ promises_gain(const p2pi_valley_search *self, double slope, double value)
     return slope < self->slope / 2 && fall > -self->slope * self->stride / 2 && fall < self->floor.demand.gain_min;
 }
 
+/* The strides have met an obstacle. Returns true, and hands the search over, if there is a field and a clear slope. */
+static bool
+enters_subspace(p2pi_valley_search *self)
+{
+    if (self->floor.demand.field == NULL || !(-self->slope > P2PI_NOISE_MARGIN * self->noise))
+        return false;
+    self->stage = IN_SUBSPACE;
+    return true;
+}
+
 /*
  * A slope that fades without changing its sign belongs to an infimum, as with separable data, and is no error. One that
  * is lost in the noise at x may still appear beside a saddle point. If f has clearly fallen, the slope may only have
@@ -305,10 +315,8 @@ take_stride(p2pi_valley_search *self, double slope, double value)
     if (slope > (is_last && self->floor.is_single ? last_margin : margin)) {
         const double curvature = (slope - self->reached_slope) / (self->stride - self->reached);
 
-        if (self->floor.demand.field != NULL && -self->slope > P2PI_NOISE_MARGIN * self->noise) {
-            self->stage = IN_SUBSPACE;
+        if (enters_subspace(self))
             return P2PI_STEP_NEEDS_PROBE;
-        }
         self->finding.is_blurred = blur(self, curvature) > allowed_blur(self);
         return settle_at(self, self->reached - self->reached_slope / curvature, P2PI_STEP_IS_LONG);
     }
@@ -330,14 +338,22 @@ take_stride(p2pi_valley_search *self, double slope, double value)
     return P2PI_STEP_NEEDS_PROBE;
 }
 
-/* A point outside the domain of f ends the search. */
+/* The probe lies outside the domain of f. */
+static p2pi_step_state
+take_undefined(p2pi_valley_search *self)
+{
+    if (self->stage == IN_SUBSPACE)
+        return p2pi_flat_subspace_retreat(&self->subspace, &self->finding);
+    return self->stage == STRIDING && enters_subspace(self) ? P2PI_STEP_NEEDS_PROBE : P2PI_STEP_IS_SHORT;
+}
+
 p2pi_step_state
 p2pi_valley_search_take(p2pi_valley_search *self, p2p_view g, double value, bool hurries)
 {
     const size_t dim = self->floor.space->dim;
 
     if (p2p_vec_first_nonfinite(g) < dim)
-        return P2PI_STEP_IS_SHORT;
+        return take_undefined(self);
     p2pi_step_gradient(self->floor.space, g, self->floor.change);
     if (self->stage == IN_SUBSPACE)
         return p2pi_flat_subspace_take(&self->subspace, value, hurries, &self->finding);
