@@ -51,12 +51,13 @@ struct p2pi_stationary_points {
     bool has_passed;            /* the evaluation point is the tested one again */
     p2pi_valley_search *valley; /* follows the Newton step */
     p2pi_prox_field *field;     /* in place of the gradient, with a ball or a user-defined prox; otherwise NULL */
-    bool is_midway;             /* the latest better point has a slope that continues */
     unsigned moves;             /* to better points in this check, with a field */
 
     /* Of the run. */
     size_t valleys;       /* that have had a better point */
     bool is_blurred;      /* the latest has a minimum that noise hides */
+    bool is_midway;       /* the slope of the latest had not ended */
+    double span;          /* of the latest, with a field */
     bool has_tried_stall; /* with a field */
     double *outwards;     /* of the latest better point, as in p2pi_valley_finding */
     double *flat;         /* from p2pi_stationarity_note_flat, or NULL */
@@ -87,7 +88,8 @@ p2pi_stationarity_start_over(p2pi_judge *self)
     free(self->stationary->outwards);
     self->stationary->outwards = NULL;
     self->stationary->valleys = 0;
-    self->stationary->has_tried_stall = false;
+    self->stationary->has_tried_stall = self->stationary->is_midway = false;
+    self->stationary->span = 0;
     self->stationary->is_blurred = self->stationarity.has_valley = false;
 }
 
@@ -172,6 +174,7 @@ valley_demand(const p2pi_judge *self)
         .number = self->stationary->valleys,
         .allowed = p2pi_clip(limits_excess ? 0 : LOOSE_FACTOR * sqrt(tolerance), VALLEY_ERROR, LOOSE_ERROR_MAX),
         .value = value,
+        .span_min = self->stationary->span,
         .is_optional = !p2pi_meets_goal(&self->stationary->waiting),
         .gain_min = fmax(of_value, limits_excess ? tolerance : 0),
         .field = self->stationary->field, /* no Newton attempt or Hessian then separates the flat directions */
@@ -322,7 +325,6 @@ move_to_better_point(p2pi_judge *self, p2pi_step_state state, p2p_view point, do
     if (self->stationary->field != NULL)
         p2pi_prox_field_place(self->stationary->field, self->sum);
     p2pi_stationarity_release(self);
-    self->stationary->is_midway = state == P2PI_STEP_IS_ENDLESS;
     self->stationarity.has_failed = true;
     self->s->request.is_trial = false;
     self->s->backtracks = 0;
@@ -345,10 +347,10 @@ hides_ray(const p2pi_judge *self)
 {
     const p2pi_step_space *space = p2pi_stationarity_test_space(self->stationarity.test);
     const double slope = self->s->descent.probed_slope;
+    const double rounding = p2p_dtype_epsilon(self->type) * p2pi_step_distance(space, space->precond.origin, NULL);
+    const bool is_faint = slope > 0 && slope < RAY_ROUNDINGS * rounding;
 
-    return self->stationary->field != NULL && slope > 0 &&
-           slope <
-               RAY_ROUNDINGS * p2p_dtype_epsilon(self->type) * p2pi_step_distance(space, space->precond.origin, NULL);
+    return self->stationary->field != NULL && (self->stationary->is_midway || is_faint);
 }
 
 /*
@@ -425,6 +427,8 @@ continue_valley(p2pi_judge *self, p2pi_judgement *j)
     } else {
         p2pi_check_log(self, P2P_LOG_NOTICE, "the objective still falls along a very flat direction");
         s->valleys++;
+        s->is_midway = state == P2PI_STEP_IS_ENDLESS;
+        s->span = s->field != NULL ? found.span : 0;
         keep_outwards(self, found.outwards);
         s->is_blurred = found.is_blurred || (s->is_blurred && s->field != NULL); /* it may have other floors */
         self->stationarity.has_valley = true;

@@ -147,6 +147,7 @@ struct p2pi_judge {
         p2pi_stationarity_test *test; /* prepared with the estimate of a check; NULL: none is needed */
         bool has_failed;              /* the point is the better one that a test has found (stationary_points.h) */
         bool has_valley;              /* some test has found an error that the gradient had hidden */
+        double span_share;            /* of x without its offset, at the latest point that has met the goal */
     } stationarity;
     bool is_after_leg;    /* a leg of a descent attempt */
     bool is_witness;      /* the walk test */

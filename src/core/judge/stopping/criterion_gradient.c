@@ -44,8 +44,12 @@ static void
 discount_offset(p2pi_judge *self, p2pi_assessment *a)
 {
     const double goal = p2pi_check_tolerance_or(self, a->found.goal);
-    const double share = p2pi_check_span_share(self, fmin(goal, a->found.goal));
+    /* A valley in a ball can lead back to a warm start, where the run could not continue to a stricter goal. */
+    const bool has_moved = self->stationarity.has_failed && !p2pi_set_is_preconditionable(self->problem);
+    const double share =
+        fmax(p2pi_check_span_share(self, fmin(goal, a->found.goal)), has_moved ? self->stationarity.span_share : 0);
 
+    self->stationarity.span_share = share;
     if (share == 1 || p2pi_meets_without_offset(a->measure_value, goal, share, is_at_noise(self, a)))
         return;
     a->measure_value /= share;

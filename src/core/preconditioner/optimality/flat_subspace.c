@@ -12,6 +12,10 @@ static_assert((int)P2PI_EXCLUDED_FLOORS_MAX <= (int)P2PI_ELLIPSOID_DIM_MAX);
 
 /* The prox has a kink if its second difference exceeds this many rounding errors of x. */
 enum { KINK_ROUNDINGS = 16 };
+/* A constraint is weakly active if it lets go within this share of the span. */
+static const double WEAK_SHARE = 2e-4;
+/* More curved directions are not worth the probes, and would be common in floats. */
+static const double CURVATURE_MAX = 1e-3;
 /* The base is this many displacements from x, so that the way back does not meet the edge. */
 enum { BASE_DEPTH = 4 };
 /* An imperfect floor has a slope that grows with the distance from x, so the slopes begin at this share of that depth. */
@@ -68,12 +72,14 @@ static bool
 is_released(p2pi_flat_subspace *self)
 {
     const p2p_vec held_back = vec(self->space->dim, self->inside);
+    const double depth = BASE_DEPTH * self->floor->length,
+                 share = fmin(INSIDE_SHARE, WEAK_SHARE * self->floor->span / depth);
 
     p2p_vec_zero(held_back);
-    p2pi_add(held_back, 1 - INSIDE_SHARE, vec(held_back.dim, self->point));
+    p2pi_add(held_back, 1 - share, vec(held_back.dim, self->point));
     add_projection(self->floor, 1, self->point, -1, self->inside);
-    add_projection(self->floor, INSIDE_SHARE, self->point, 1, self->inside);
-    return p2pi_step_distance(self->space, self->inside, NULL) < INSIDE_SHARE * BASE_DEPTH * self->floor->length / 2;
+    add_projection(self->floor, share, self->point, 1, self->inside);
+    return p2pi_step_distance(self->space, self->inside, NULL) < share * depth / 2;
 }
 
 bool
@@ -250,7 +256,9 @@ conclude(p2pi_flat_subspace *self, p2pi_step_state state, p2pi_valley_finding *f
     locate_centre(self);
     p2pi_step_place(self->space, self->space->precond.origin, 1, self->point, best, floor->move);
     const double distance = norm(self, self->ellipsoid.centre);
-    const double blur = p2pi_slope_samples_scatter(&self->samples) * sqrt(floor->excluded) / self->first_slope;
+    const double scatter = p2pi_slope_samples_scatter(&self->samples);
+    const double allowed_blur = BLUR_MARGIN * p2pi_valley_floor_allowed_blur(floor, scatter);
+    const double blur = scatter * sqrt(floor->excluded) / self->first_slope;
     const bool is_held = touches_edge(self, floor->u);
     const bool is_lost = is_held && !self->is_complete && floor->steepness > CANCELLED_SHARE * self->first_slope;
 
@@ -262,7 +270,7 @@ conclude(p2pi_flat_subspace *self, p2pi_step_state state, p2pi_valley_finding *f
     *finding = (p2pi_valley_finding){ .point = p2p_view_of(best),
                                       .outwards = is_held ? self->outwards : NULL,
                                       .slope = self->first_slope,
-                                      .is_blurred = blur * distance > BLUR_MARGIN * floor->allowed_step };
+                                      .is_blurred = blur * distance > allowed_blur };
     return state;
 }
 
@@ -352,12 +360,18 @@ take_base(p2pi_flat_subspace *self)
 }
 
 /* Off a curved floor, the curvature can be negative, which is no flat direction. */
+bool
+p2pi_flat_subspace_admits(const p2pi_valley_floor *floor)
+{
+    return fabs(floor->least) <= CURVATURE_MAX && p2pi_valley_floor_is_flat(floor, fabs(floor->least));
+}
+
 static p2pi_step_state
 take_floor(p2pi_flat_subspace *self)
 {
     const p2pi_valley_floor *floor = self->floor;
 
-    if (!p2pi_valley_floor_is_flat(floor, fabs(floor->least)))
+    if (!p2pi_flat_subspace_admits(floor))
         return floor->excluded > 0 ? begin_cuts(self, true) : P2PI_STEP_IS_SHORT;
     if (floor->excluded > 0)
         return add_to_basis(self);

@@ -46,6 +46,8 @@ typedef struct {
  */
 bool p2pi_flat_subspace_prepare(p2pi_flat_subspace *self, p2pi_valley_floor *floor, const double *direction,
                                 double *memory);
+/** Returns true if this floor is flat enough for the basis. */
+bool p2pi_flat_subspace_admits(const p2pi_valley_floor *floor);
 /** Get the point at which the next gradient is needed. */
 void p2pi_flat_subspace_probe(p2pi_flat_subspace *self, p2p_vec out);
 /** Take the field there from the floor's `change`, and the mean f. Sets *finding at the end. */

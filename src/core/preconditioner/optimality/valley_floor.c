@@ -23,6 +23,8 @@ static const double FLOOR_ERROR = 0.01;
 enum { ROUGH_MARGIN = 8, SETBACKS_MAX = 2 };
 /* The way back cannot remove a direction with less curvature than this, even in doubles. */
 static const double RESOLUTION = 1e-9;
+/* Once a valley is known, a direction with this much belongs to it, because the kinks of a faint penalty add to it. */
+static const double KINKED_RESOLUTION = 1e-4;
 /* Beginning again must shorten the displacement by this factor. */
 enum { SHORTENING_MIN = 8 };
 /* Rounding errors of f, as a multiple of the machine epsilon. */
@@ -37,11 +39,14 @@ length_of(const p2pi_valley_floor *self, const double *v)
 static void
 begin_displacement(p2pi_valley_floor *self, double length)
 {
+    const size_t of_one_search = self->demand.field != NULL ? 1 + P2PI_EXCLUDED_FLOORS_MAX : 1;
+
     self->length = length;
     self->kept = 1;
     self->least = self->lowest = self->residual = INFINITY;
     self->is_returning = false;
-    p2pi_step_at_random(self->space, self->demand.start, self->demand.number + self->excluded, self->direction);
+    p2pi_step_at_random(self->space, self->demand.start, self->demand.number * of_one_search + self->excluded,
+                        self->direction);
     for (size_t k = 0; self->demand.flat != NULL && k < self->space->dim; k++)
         self->direction[k] = self->direction[k] != 0 ? self->demand.flat[k] : 0;
     self->demand.flat = NULL; /* it is only borrowed for the first displacement */
@@ -66,6 +71,7 @@ p2pi_valley_floor_begin(p2pi_valley_floor *self, const p2pi_step_space *space, p
     self->size = length_of(self, space->precond.origin);
     self->magnitude = fmax(self->size, p2pi_step_magnitude(space));
     self->span = fmax(p2pi_step_distance(space, space->precond.origin, self->u), sqrt(self->epsilon) * self->size);
+    self->span = fmax(self->span, demand.span_min);
     self->allowed_step = demand.allowed * self->span;
     /*
      * Between the rounding errors of x, which an offset enlarges (seed 634989), and the change of the Hessian.
@@ -120,7 +126,9 @@ p2pi_valley_floor_probe(p2pi_valley_floor *self, p2p_vec out)
 bool
 p2pi_valley_floor_is_flat(const p2pi_valley_floor *self, double curvature)
 {
-    return (self->demand.field != NULL && curvature <= RESOLUTION) ||
+    const double resolution = self->demand.number + self->excluded > 0 ? KINKED_RESOLUTION : RESOLUTION;
+
+    return (self->demand.field != NULL && curvature <= resolution) ||
            curvature * self->allowed_step <= self->steepness + self->epsilon * self->size;
 }
 
@@ -128,6 +136,21 @@ double
 p2pi_valley_floor_rounding(const p2pi_valley_floor *self, double length)
 {
     return self->epsilon * length / sqrt((double)self->space->dim);
+}
+
+/*
+ * The tolerance of a built-in problem refers to f. After a warm start, the span is no measure: x may not have moved at
+ * all (seed 592453), and otherwise the noise shows whether the callback computes with all of x or subtracts an offset
+ * (seed 650189).
+ */
+double
+p2pi_valley_floor_allowed_blur(const p2pi_valley_floor *self, double scatter)
+{
+    const double rounded = scatter / (p2pi_valley_floor_rounding(self, 1) / P2PI_NOISE_MARGIN);
+
+    if (self->demand.gain_min > 0 || self->span <= sqrt(self->epsilon) * self->size)
+        return INFINITY;
+    return self->demand.allowed * fmax(fmin(rounded, self->size), self->span);
 }
 
 /* Finite differences have a biased slope, which the objective does not confirm. */

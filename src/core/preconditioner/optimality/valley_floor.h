@@ -27,6 +27,7 @@ typedef struct {
     double allowed;         /* the largest relative error of x that passes */
     double value;           /* the mean f at x, or NaN */
     double gain_min;        /* a smaller fall of it does not count */
+    double span_min;        /* the way back to a warm start must not shrink the allowed step to nothing */
     bool is_optional;       /* x has failed anyway, so the search must not take long */
     p2pi_prox_field *field; /* or NULL. With one, all flat directions are tested instead of one mixture of them */
 } p2pi_valley_demand;
@@ -35,7 +36,8 @@ typedef struct {
     p2p_view point;         /* a better one than x */
     const double *outwards; /* a short step beyond the edge of the feasible set, if that holds the point; or NULL */
     double slope;           /* at x, in the scaled variables */
-    bool is_blurred;        /* the search cannot locate the minimum within the allowed error */
+    double span;
+    bool is_blurred; /* the search cannot locate the minimum within the allowed error */
 } p2pi_valley_finding;
 
 typedef struct {
@@ -86,6 +88,8 @@ bool p2pi_valley_floor_exclude(p2pi_valley_floor *self);
 const double *p2pi_valley_floor_excluded(const p2pi_valley_floor *self, size_t i);
 /** Returns the error of a slope that comes from rounding a vector of this length. */
 double p2pi_valley_floor_rounding(const p2pi_valley_floor *self, double length);
+/** Returns the uncertainty that the place of the minimum may have, if the slopes have this scatter. */
+double p2pi_valley_floor_allowed_blur(const p2pi_valley_floor *self, double scatter);
 /** Returns true if this value of f is too high for a point to which the slopes predict at most that change. */
 bool p2pi_valley_floor_contradicts(const p2pi_valley_floor *self, double change, double value);
 /** Returns true if a direction with this curvature can hide more than the allowed error. */

@@ -157,19 +157,10 @@ significance(const p2pi_valley_search *self)
            hypot(error_of(self, &self->entrance), error_of(self, &self->here));
 }
 
-/*
- * Returns the uncertainty that the place of the minimum may have. The tolerance of a built-in problem refers to f.
- * After a warm start, the span is no measure: x may not have moved at all (seed 592453), and otherwise the noise shows
- * whether the callback computes with all of x or subtracts an offset (seed 650189).
- */
 static double
 allowed_blur(const p2pi_valley_search *self)
 {
-    const double rounded = p2pi_slope_samples_scatter(&self->here) / least_noise(self, 1);
-
-    if (self->floor.demand.gain_min > 0 || self->floor.span <= sqrt(self->floor.epsilon) * self->floor.size)
-        return INFINITY;
-    return self->floor.demand.allowed * fmax(fmin(rounded, self->floor.size), self->floor.span);
+    return p2pi_valley_floor_allowed_blur(&self->floor, p2pi_slope_samples_scatter(&self->here));
 }
 
 /* Returns the standard error of the place of the minimum. A tilt belongs to the problem, so only the scatter counts. */
@@ -288,7 +279,8 @@ promises_gain(const p2pi_valley_search *self, double slope, double value)
 static bool
 enters_subspace(p2pi_valley_search *self)
 {
-    if (self->floor.demand.field == NULL || !(-self->slope > P2PI_NOISE_MARGIN * self->noise))
+    if (self->floor.demand.field == NULL || !p2pi_flat_subspace_admits(&self->floor) ||
+        !(-self->slope > P2PI_NOISE_MARGIN * self->noise))
         return false;
     self->stage = IN_SUBSPACE;
     return true;
@@ -367,5 +359,8 @@ p2pi_valley_search_take(p2pi_valley_search *self, p2p_view g, double value, bool
 p2pi_valley_finding
 p2pi_valley_search_finding(const p2pi_valley_search *self)
 {
-    return self->finding;
+    p2pi_valley_finding finding = self->finding;
+
+    finding.span = self->floor.span;
+    return finding;
 }
