@@ -228,6 +228,30 @@ def test_a_valley_in_a_ball_is_followed_beside_an_undefined_region():
     assert result.success and np.allclose(result.x, [0.3, 3, 1], atol=0.03)
 
 
+@pytest.mark.parametrize("seed", range(3))
+def test_a_valley_leads_through_a_ball_and_a_simplex(seed):
+    random = np.random.default_rng(seed)
+    basis = np.linalg.qr(random.normal(size=(6, 6)))[0]
+    hessian = basis * np.r_[1e-11, 2e-11, np.geomspace(0.3, 1, 4)] @ basis.T
+    best = np.r_[random.normal(size=3), 0.2, 0.3, 0.5]
+    gradients = [lambda x: hessian @ (x - best)] * 2
+    result = p2popt.minimize(None, np.zeros(6), jac=gradients, layers=dict(a=3, b=3), set="ball:r=5|simplex")
+    assert result.success and np.abs(result.x - best).max() < 0.02
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_a_valley_in_a_ball_leads_back_to_a_warm_start(seed):
+    """The sites differ, so the first rounds drift along the valley."""
+    random = np.random.default_rng(seed)
+    basis = np.linalg.qr(random.normal(size=(10, 10)))[0]
+    hessian = basis * np.r_[1e-11, 2e-11, np.geomspace(0.3, 1, 8)] @ basis.T
+    best, pull = random.normal(size=10), 0.1 * random.normal(size=10)
+    best[::3] = 0
+    sites = [lambda x, s=s: (1 + s / 2) * hessian @ (x - best) - 1e-11 * np.sign(best) + s * pull for s in (-1, 0, 1)]
+    result = p2popt.minimize(None, best, jac=sites, set=f"l1-ball:r={np.abs(best).sum()}", rounds=5000)
+    assert result.success and np.abs(result.x - best).max() < 1e-3
+
+
 def test_a_surface_with_many_flat_directions_fails_the_run():
     result, _ = valley_on_a_surface(np.geomspace(1e-11, 1e-13, 10), 1e-12, 0, dim=14)
     assert not result.success and result.verdict.reason == "precision"

@@ -246,6 +246,7 @@ prepare_field(p2pi_judge *self, p2pi_assessment *a)
 
     s->has_tried_stall |= !self->stationarity.has_failed && !p2pi_meets_goal(a);
     s->moves = self->stationarity.has_failed ? s->moves + 1 : 0;
+    s->is_midway &= s->moves > 0;
     if (s->moves > 0 && (s->moves > MOVES_MAX || self->values->is_continuous || !has_time(self))) {
         withhold_success(a);
         return P2P_OK;
@@ -255,7 +256,9 @@ prepare_field(p2pi_judge *self, p2pi_assessment *a)
     if (is_pressed(self, a))
         p2pi_prox_field_press(s->field, p2p_view_of(self->sum), s->outwards);
     const p2pi_precond *plain = &s->field->precond;
-    const p2pi_measurement m = { .problem = self->problem, .x = plain->origin, .g = plain->gradient };
+    const p2pi_measurement m = {
+        .problem = self->problem, .x = plain->origin, .g = plain->gradient, .is_field = true
+    };
     const p2pi_scaled_residual r = p2pi_scaled_residual_of(&m, plain, s->field->before);
     const p2pi_stationarity_demand demand = {
         .start = p2p_view_of(self->start),

@@ -22,6 +22,8 @@ enum { BASE_DEPTH = 4 };
 static const double INSIDE_SHARE = 1.0 / 64;
 /* Rounded data tilt a level valley. Floats also hide real slopes, so one that is clear is followed to this share of that. */
 static const double FAINT_SHARE = 1.0 / 64;
+/* A floor has up to this many times its residual in the steep directions, and so takes up part of their slope. */
+enum { LEAK_FACTOR = 4 };
 /* The trust region begins at so many allowed steps, and the minimum is located within this share of one. */
 enum { FIRST_REACH = 8 };
 static const double ACCURACY = 0.125;
@@ -67,13 +69,16 @@ find_way_inside(p2pi_flat_subspace *self, const double *direction)
     return true;
 }
 
-/* Returns true if the prox lets x follow that way from its very beginning. A firmly active constraint does not. */
+/*
+ * Returns true if the prox lets x follow that way from well before the samples, which a kink would scatter. A firmly
+ * active constraint does not.
+ */
 static bool
 is_released(p2pi_flat_subspace *self)
 {
     const p2p_vec held_back = vec(self->space->dim, self->inside);
     const double depth = BASE_DEPTH * self->floor->length,
-                 share = fmin(INSIDE_SHARE, WEAK_SHARE * self->floor->span / depth);
+                 share = fmin(INSIDE_SHARE / 4, WEAK_SHARE * self->floor->span / depth);
 
     p2p_vec_zero(held_back);
     p2pi_add(held_back, 1 - share, vec(held_back.dim, self->point));
@@ -334,7 +339,8 @@ take_sample(p2pi_flat_subspace *self)
     self->tolerance = fmax(self->tolerance, 2 * p2pi_step_slope(self->space, self->point));
     if (!p2pi_slope_samples_add(&self->samples, dot(self->space->dim, floor->along, floor->change)))
         return P2PI_STEP_NEEDS_PROBE;
-    const double scatter = p2pi_slope_samples_scatter(&self->samples);
+    const double leak = LEAK_FACTOR * floor->residual * floor->steepness;
+    const double scatter = fmax(p2pi_slope_samples_scatter(&self->samples), leak);
     const double tilt = p2pi_valley_floor_rounding(floor, floor->span) / P2PI_NOISE_MARGIN;
 
     if (fabs(p2pi_slope_samples_mean(&self->samples)) <= P2PI_NOISE_MARGIN * fmax(scatter, tilt))

@@ -9,6 +9,8 @@
 #include <stdlib.h>
 
 enum { VECTORS = 6 };
+/* A push that raises F by more has led to another face. Chosen empirically. */
+enum { PRESSED_RISE_MAX = 1000 };
 
 static double
 step_of(const p2pi_prox_field *self, size_t k)
@@ -38,7 +40,7 @@ apply_prox(p2pi_prox_field *self)
     for (size_t i = 0; i < domain->count; i++) {
         const p2pi_domain_part *part = &domain->parts[i];
 
-        if (!p2pi_prox_is_preconditionable(&part->prox))
+        if (!p2pi_prox_is_separable(&part->prox))
             p2pi_domain_apply_part(part, step_of(self, part->offset), vec(part->dim, self->after + part->offset));
     }
 }
@@ -106,10 +108,15 @@ p2pi_prox_field_press(p2pi_prox_field *self, p2p_view g, const double *outwards)
 {
     const size_t dim = g.dim;
     const p2p_vec push = vec(dim, self->push);
+    const double before = p2p_vec_norm2(view(dim, self->precond.gradient));
 
     p2p_vec_combine(push, 1, view(dim, self->precond.origin), 1, view(dim, outwards));
     p2pi_prox_field_place(self, push);
     p2p_vec_copy(push, view(dim, self->shift));
+    evaluate_at_origin(self, g);
+    if (p2p_vec_norm2(view(dim, self->precond.gradient)) <= PRESSED_RISE_MAX * before)
+        return;
+    p2p_vec_zero(push);
     evaluate_at_origin(self, g);
 }
 

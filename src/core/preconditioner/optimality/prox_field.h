@@ -6,7 +6,7 @@
  *
  * F vanishes at a solution, and needs the gradient g only at the feasible point y. Its Jacobian there is symmetric:
  * the Hessian along the face, and 1 / s across it. Where P changes nothing, F is exactly g.
- * Bounds, simplices and a 1-norm in other layers are left to step_space.h.
+ * P includes the simplices of other layers, but their bounds and 1-norms are left to step_space.h.
  */
 #ifndef P2PI_PROX_FIELD_H
 #define P2PI_PROX_FIELD_H

@@ -15,6 +15,7 @@ typedef struct {
     const p2pi_curvature_sums *sums;
     double weight; /* total weight of the nodes in the sums */
     double *x, *g; /* the point, and the mean gradient */
+    bool is_field; /* g is that of prox_field.h */
 } p2pi_measurement;
 
 typedef struct {

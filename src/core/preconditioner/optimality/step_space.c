@@ -27,7 +27,7 @@ choose_face(const p2pi_step_space *self, const p2pi_measurement *m)
 
     memset(self->held, 1, self->dim);
     p2pi_limits_release(self->problem, m->x, m->g, self->held);
-    for (size_t part = 0; p2pi_next_simplex(self->problem, &part, &simplex);)
+    for (size_t part = 0; !m->is_field && p2pi_next_simplex(self->problem, &part, &simplex);)
         memset(self->held + simplex.from, 1, simplex.end - simplex.from);
 }
 
