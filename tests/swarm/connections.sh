@@ -6,11 +6,12 @@ mkdir bin && ln -s "$P2POPT" bin && PATH=$work/bin:$PATH
 helpers=$SRCDIR/tests/swarm/connections
 
 counts() { python3 -B "$helpers/counted_bytes.py" --method cold --search no --report-every 1000 "$@"; }
+# A node may repeat a message on its other connection at the start or the end, which must stay within the margin.
 for security in curve none; do
     check "security $security: the bytes of short messages are counted" \
         counts --security $security --problem quadratic:dim=10 --compressor qinf:bits=2 --rounds 1000 --tolerance 0
     check "security $security: the bytes of long messages are counted" \
-        counts --security $security --problem quadratic:dim=40000 --compressor identity --rounds 3 --tolerance 0
+        counts --security $security --problem quadratic:dim=40000 --compressor identity --rounds 60 --tolerance 0
 done
 for way in relay forwarder; do
     check "a node rejoins through a $way that keeps its dead connections" python3 -B "$helpers/power_cut.py" $way
