@@ -341,7 +341,7 @@ take_sample(p2pi_flat_subspace *self)
         return P2PI_STEP_NEEDS_PROBE;
     const double leak = LEAK_FACTOR * floor->residual * floor->steepness;
     const double scatter = fmax(p2pi_slope_samples_scatter(&self->samples), leak);
-    const double tilt = p2pi_valley_floor_rounding(floor, floor->span) / P2PI_NOISE_MARGIN;
+    const double tilt = p2pi_valley_floor_least_noise(floor, floor->span);
 
     if (fabs(p2pi_slope_samples_mean(&self->samples)) <= P2PI_NOISE_MARGIN * fmax(scatter, tilt))
         return P2PI_STEP_IS_SHORT;

@@ -133,9 +133,9 @@ p2pi_valley_floor_is_flat(const p2pi_valley_floor *self, double curvature)
 }
 
 double
-p2pi_valley_floor_rounding(const p2pi_valley_floor *self, double length)
+p2pi_valley_floor_least_noise(const p2pi_valley_floor *self, double length)
 {
-    return self->epsilon * length / sqrt((double)self->space->dim);
+    return self->epsilon * length / sqrt((double)self->space->dim) / P2PI_NOISE_MARGIN;
 }
 
 /*
@@ -146,7 +146,7 @@ p2pi_valley_floor_rounding(const p2pi_valley_floor *self, double length)
 double
 p2pi_valley_floor_allowed_blur(const p2pi_valley_floor *self, double scatter)
 {
-    const double rounded = scatter / (p2pi_valley_floor_rounding(self, 1) / P2PI_NOISE_MARGIN);
+    const double rounded = scatter / p2pi_valley_floor_least_noise(self, 1);
 
     if (self->demand.gain_min > 0 || self->span <= sqrt(self->epsilon) * self->size)
         return INFINITY;

@@ -87,7 +87,7 @@ bool p2pi_valley_floor_exclude(p2pi_valley_floor *self);
 /** Returns the direction of an earlier floor. */
 const double *p2pi_valley_floor_excluded(const p2pi_valley_floor *self, size_t i);
 /** Returns the error of a slope that comes from rounding a vector of this length. */
-double p2pi_valley_floor_rounding(const p2pi_valley_floor *self, double length);
+double p2pi_valley_floor_least_noise(const p2pi_valley_floor *self, double length);
 /** Returns the uncertainty that the place of the minimum may have, if the slopes have this scatter. */
 double p2pi_valley_floor_allowed_blur(const p2pi_valley_floor *self, double scatter);
 /** Returns true if this value of f is too high for a point to which the slopes predict at most that change. */

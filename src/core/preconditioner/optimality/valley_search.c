@@ -112,12 +112,6 @@ begin_samples(p2pi_valley_search *self)
     return P2PI_STEP_NEEDS_PROBE;
 }
 
-static double
-least_noise(const p2pi_valley_search *self, double length)
-{
-    return p2pi_valley_floor_rounding(&self->floor, length) / P2PI_NOISE_MARGIN;
-}
-
 /*
  * Samples that agree exactly still have the errors of x. Rounded data tilt a level valley by half as much, however many
  * samples there are. In doubles, that is the likely cause of so faint a slope, but floats hide real ones.
@@ -126,14 +120,14 @@ least_noise(const p2pi_valley_search *self, double length)
 static double
 noise_of(const p2pi_valley_search *self, const p2pi_slope_samples *samples)
 {
-    return fmax(p2pi_slope_samples_scatter(samples), least_noise(self, self->floor.span));
+    return fmax(p2pi_slope_samples_scatter(samples), p2pi_valley_floor_least_noise(&self->floor, self->floor.span));
 }
 
 /* Rounding also holds x off an imperfect floor, which adds the same slope to all samples. Test: seed 781893. */
 static double
 error_of(const p2pi_valley_search *self, const p2pi_slope_samples *samples)
 {
-    const double bias = self->floor.residual * least_noise(self, self->floor.size);
+    const double bias = self->floor.residual * p2pi_valley_floor_least_noise(&self->floor, self->floor.size);
 
     return fmax(noise_of(self, samples) / (self->floor.is_single ? sqrt(samples->count) : 2), bias);
 }
