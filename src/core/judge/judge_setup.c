@@ -2,6 +2,7 @@
 #include "core/judge/kinds/check_kinds.h"
 #include "core/judge/kinds/descent_attempts.h"
 #include "core/judge/kinds/final_samples.h"
+#include "core/judge/kinds/krylov_attempts.h"
 #include "core/judge/kinds/lbfgs_finish.h"
 #include "core/judge/kinds/newton_attempts.h"
 #include "core/judge/kinds/proximal_finish.h"
@@ -29,6 +30,7 @@ p2pi_judge_new(const p2pi_judge_setting *setting)
     self->store = p2pi_precond_store_new(self);
     self->fallback = p2pi_fallback_point_new(self->arena);
     self->newton = p2pi_newton_attempts_new(self->arena);
+    self->krylov = p2pi_krylov_attempts_new(self->arena);
     self->descent = p2pi_descent_attempt_new(self->arena);
     self->stationary = p2pi_stationary_points_new(self->arena);
     self->walks = p2pi_walk_search_new(self->arena);
@@ -46,6 +48,7 @@ void
 p2pi_judge_clear(p2pi_judge *self)
 {
     p2pi_attempt_release(self);
+    p2pi_krylov_release(self);
     p2pi_stationarity_release(self);
     p2pi_stationarity_start_over(self);
     p2pi_descent_release(self);

@@ -10,6 +10,7 @@ libinternal_la_SOURCES += \
 	%D%/kinds/kind_local.c \
 	%D%/kinds/kind_minimisation.c \
 	%D%/kinds/kind_vi.c \
+	%D%/kinds/krylov_attempts.c %D%/kinds/krylov_attempts.h \
 	%D%/kinds/lbfgs_finish.c %D%/kinds/lbfgs_finish.h \
 	%D%/kinds/newton_attempts.c %D%/kinds/newton_attempts.h \
 	%D%/kinds/proximal_finish.c %D%/kinds/proximal_finish.h \

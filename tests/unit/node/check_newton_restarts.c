@@ -9,9 +9,11 @@
 /* Only a packet with a matrix is longer than MATRIX_BYTES. */
 enum { NODES = 3, MATRIX_BYTES = 3000 };
 
-typedef enum { SMALL_VI, SPARSE_MINIMISATION, DENSE_VI, SPARSE_VI } test_problem;
+typedef enum { SMALL_VI, SPARSE_MINIMISATION, DENSE_VI, SPARSE_VI, PROX_VI } test_problem;
 /* With 130 entries, the minimisation would earn a dense Hessian, which would take the place of its second attempt. */
-static const size_t DIMS[] = { [SMALL_VI] = 20, [SPARSE_MINIMISATION] = 200, [DENSE_VI] = 101, [SPARSE_VI] = 130 };
+static const size_t DIMS[] = {
+    [SMALL_VI] = 20, [SPARSE_MINIMISATION] = 200, [DENSE_VI] = 101, [SPARSE_VI] = 130, [PROX_VI] = 20
+};
 
 static struct {
     test_problem problem;
@@ -121,6 +123,18 @@ ring_of_springs(void *user, p2p_view x, const size_t *idx, size_t count, p2p_vec
     return P2P_OK;
 }
 
+/* The projection onto the plane through the solution on which the first two entries have a fixed difference. */
+static p2p_status
+project(void *user, double step, p2p_vec x)
+{
+    const double excess = (error_at(p2p_view_of(x), 0) - error_at(p2p_view_of(x), 1)) / 2;
+
+    (void)user, (void)step;
+    p2p_vec_set(x, 0, p2p_vec_get(p2p_view_of(x), 0) - excess);
+    p2p_vec_set(x, 1, p2p_vec_get(p2p_view_of(x), 1) + excess);
+    return P2P_OK;
+}
+
 static p2p_status
 problem_of(void *user, size_t rank, p2p_problem **out)
 {
@@ -130,6 +144,7 @@ problem_of(void *user, size_t rank, p2p_problem **out)
                                            .layers = &layer,
                                            .layer_count = 1,
                                            .gradient = is_sparse ? ring_of_springs : stiff_operator,
+                                           .prox = trial.problem == PROX_VI ? project : NULL,
                                            .kind = trial.problem == SPARSE_MINIMISATION
                                                        ? P2P_MINIMISATION
                                                        : P2P_VARIATIONAL_INEQUALITY };
@@ -211,6 +226,12 @@ START_TEST(a_valley_test_without_memory_fails_the_attempt)
 }
 END_TEST
 
+START_TEST(a_stiff_problem_with_its_own_prox_is_solved)
+{
+    ck_assert_uint_lt(solve(PROX_VI, FAST, 0), 500);
+}
+END_TEST
+
 /* At 64 kbit/s, a Jacobian takes longer than round-timeout. */
 START_TEST(a_slow_link_costs_no_rounds)
 {
@@ -229,6 +250,7 @@ main(void)
     tcase_set_timeout(tc, 300);
     tcase_add_loop_test(tc, a_lack_of_memory_costs_only_the_attempt, SMALL_VI, SPARSE_MINIMISATION + 1);
     tcase_add_loop_test(tc, a_valley_test_without_memory_fails_the_attempt, 0, 2);
+    tcase_add_test(tc, a_stiff_problem_with_its_own_prox_is_solved);
     tcase_add_test(tc, a_slow_link_costs_no_rounds);
     suite_add_tcase(suites[0], tc);
     return run_suites(sizeof suites / sizeof *suites, suites);

@@ -5,7 +5,7 @@
  *
  * Each check evaluates two points. The first is used to measure the scales, and becomes the origin of the next
  * preconditioner. The second yields the verdict while the new cycle is already running. PROTOCOL.md: "Convergence
- * checks". The trial points of a Newton attempt may precede these two (newton_attempts.h).
+ * checks". The points of an attempt may precede these two (newton_attempts.h, krylov_attempts.h).
  *
  * The verdict uses the componentwise backward error, or the residual if the problem has a ball or a user-defined
  * prox.
@@ -17,7 +17,7 @@
  * identifies the growing entries from its last PRECOND.
  */
 #include "core/judge/kinds/check_kinds.h"
-#include "core/judge/kinds/newton_attempts.h"
+#include "core/judge/kinds/krylov_attempts.h"
 
 #include <float.h>
 #include <math.h>
@@ -92,6 +92,7 @@ choose_point(p2pi_judge *self)
     if (!p2pi_check_take_mean(self))
         return P2P_OK;
     p2pi_attempt_begin_if_due(self);
+    p2pi_krylov_begin_if_due(self);
     return only_tests ? adjust_point_of_verdict(self) : adjust_origin(self);
 }
 
@@ -147,6 +148,8 @@ evaluate(p2pi_judge *self, bool has_copy, bool *counts)
     /* NULL disables the curvature probes, which apply only to minimisation. */
     p2pi_check_sums_begin(&self->sums, NULL);
     p2pi_attempt_begin_terms(self);
+    if (!self->s->request.is_auxiliary) /* another root may have taken over */
+        p2pi_krylov_release(self);
     if (!self->s->request.is_auxiliary && p2pi_check_probes_vi(self, self->s->request.measures))
         begin_probes(self);
     return P2P_OK;
@@ -208,6 +211,7 @@ conclude_cycle(p2pi_judge *self, p2pi_judgement *j)
                                   p2p_view_of(self->sum));
     P2P_TRY(p2pi_vi_restarts_renew(self->vi, p2p_view_of(self->point), p2p_view_of(self->sum), self->work));
     p2pi_attempt_note_restart(self);
+    p2pi_krylov_note_restart(self);
     p2pi_check_publish_precond(self, &self->precond);
     /* From here on, `sum` holds the next point to evaluate. */
     p2p_vec_copy(self->sum, p2p_view_of(self->point));
@@ -247,7 +251,8 @@ conclude_verdict(p2pi_judge *self, p2pi_judgement *j)
     p2p_vec_scale(self->sum, 1 / self->s->evidence.weight);
     P2P_TRY(p2pi_set_is_preconditionable(self->problem) ? p2pi_assess_backward(self, &a)
                                                         : p2pi_assess_gradient(self, &a));
-    const p2pi_verdict_wait wait = p2pi_attempt_schedule_verdict(self, &a);
+    const p2pi_verdict_wait wait = p2pi_attempt_can_confirm(self) ? p2pi_attempt_schedule_verdict(self, &a)
+                                                                  : p2pi_krylov_schedule_verdict(self, &a);
 
     if (wait != P2PI_NO_WAIT)
         a.measure_value = NAN;
@@ -259,15 +264,22 @@ conclude_verdict(p2pi_judge *self, p2pi_judgement *j)
     return P2P_OK;
 }
 
-/* Judge the checked point as a step of a Newton attempt, as the end of a restart cycle, or as a candidate result. */
+/* Judge the checked point as a step of an attempt, as the end of a restart cycle, or as a candidate result. */
 static p2p_status
 conclude(p2pi_judge *self, p2pi_judgement *j)
 {
-    if (self->s->request.is_auxiliary)
+    if (!self->s->request.is_auxiliary)
+        return self->s->request.measures ? conclude_cycle(self, j) : conclude_verdict(self, j);
+    if (!p2pi_krylov_conclude(self, j))
         p2pi_attempt_conclude(self, j);
-    else
-        P2P_TRY(self->s->request.measures ? conclude_cycle(self, j) : conclude_verdict(self, j));
     return P2P_OK;
+}
+
+static void
+start_over(p2pi_judge *self)
+{
+    p2pi_attempt_forget_outcome(self);
+    p2pi_krylov_start_over(self);
 }
 
 const p2pi_check_kind p2pi_check_of_vi = {
@@ -279,5 +291,5 @@ const p2pi_check_kind p2pi_check_of_vi = {
     .conclude = conclude,
     .delay = delay,
     .is_hopeless = is_hopeless,
-    .start_over = p2pi_attempt_forget_outcome,
+    .start_over = start_over,
 };

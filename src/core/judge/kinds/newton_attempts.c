@@ -23,7 +23,7 @@ enum { SPARE_CHECKS = 2 };
 static const double TRUSTED_DIGITS = 0.75;
 /* It must also be this factor below the default tolerance, which in single precision has almost as many digits. */
 enum { TRUSTED_MARGIN = 10 };
-/* Above this dimension, an easy problem would pay too much for the test, so only one that has proved hard takes it. */
+/* Above this dimension, a Jacobian may be unaffordable, so only a problem that has had one is tested with it. */
 enum { ALWAYS_TESTED_DIM_MAX = 1024 };
 /* The budget is at most this many times the hops so far, and this share of the predicted remainder. */
 static const double BUDGET_PER_HOP_SPENT = 3, BUDGET_PER_HOP_LEFT = 0.5;
@@ -103,6 +103,12 @@ static bool
 has_time(const p2pi_judge *self, uint64_t delay)
 {
     return self->facts.round + delay + SPARE_CHECKS * self->facts.hops_max < (uint64_t)self->values->rounds;
+}
+
+bool
+p2pi_attempt_has_time(const p2pi_judge *self)
+{
+    return has_time(self, 0);
 }
 
 /* Returns the budget for an attempt, which grows in proportion to the hops since history_start, up to a cap. */
@@ -225,24 +231,12 @@ warn_of_limit(p2pi_judge *self)
     self->newton->has_warned = true;
 }
 
-/* Returns the backward error that needs no attempt. goal^2 suffices for condition numbers of up to 1 / goal. */
-static double
-trusted_error(const p2p_problem *problem, double goal)
-{
-    const double near_rounding = pow(p2p_dtype_epsilon(problem->type), TRUSTED_DIGITS);
-
-    return fmax(fmin(near_rounding, p2pi_residual_goal(problem) / TRUSTED_MARGIN), goal * goal);
-}
-
-/* Returns true if the rounds should reduce the error by this factor in time, and for less than a Jacobian costs. */
-static bool
-rounds_are_cheaper(const p2pi_judge *self, double factor)
+bool
+p2pi_attempt_rounds_are_cheaper(const p2pi_judge *self, double factor, double price)
 {
     const double hops = p2pi_check_hops_to_gain(&self->s->history, factor);
-    const double price = self->s->attempts.has_stepped ? self->s->attempts.calls : p2pi_check_matrix_price(self);
 
-    return !p2pi_check_always_uses_matrix(self) && hops < price &&
-           has_time(self, (uint64_t)(hops + self->kind->delay(self)));
+    return hops < price && has_time(self, (uint64_t)(hops + self->kind->delay(self)));
 }
 
 /*
@@ -261,6 +255,23 @@ includes_offset(const p2pi_judge *self)
            P2PI_NARROW_SPAN * p2pi_vi_restarts_size(self->vi, x);
 }
 
+/* goal^2 suffices for condition numbers of up to 1 / goal. */
+double
+p2pi_attempt_trusted_error(const p2pi_judge *self, double goal)
+{
+    const double near_rounding = pow(p2p_dtype_epsilon(self->type), TRUSTED_DIGITS);
+
+    if (includes_offset(self))
+        return FLT_EPSILON;
+    return fmax(fmin(near_rounding, p2pi_residual_goal(self->problem) / TRUSTED_MARGIN), goal * goal);
+}
+
+bool
+p2pi_attempt_can_confirm(const p2pi_judge *self)
+{
+    return p2pi_terms_allow_jacobian(self) && (self->dim <= ALWAYS_TESTED_DIM_MAX || self->s->attempts.has_stepped);
+}
+
 /*
  * Root only. If `a` meets its goal but could hide a large error, schedule and return what must come first. A small
  * backward error can hide a large error along a flat direction, which only an attempt removes. An easy problem should
@@ -272,23 +283,17 @@ p2pi_verdict_wait
 p2pi_attempt_schedule_verdict(p2pi_judge *self, const p2pi_assessment *a)
 {
     self->newton->is_demanded = false;
-    if (!p2pi_meets_goal(a) || !p2pi_terms_allow_jacobian(self) || self->newton->allows_verdict ||
-        p2pi_check_was_accepted(self))
+    if (!p2pi_meets_goal(a) || self->newton->allows_verdict || p2pi_check_was_accepted(self))
         return P2PI_NO_WAIT;
-    const bool needs_all_digits = includes_offset(self) && self->dim <= ALWAYS_TESTED_DIM_MAX;
-    const double usual = needs_all_digits ? FLT_EPSILON : trusted_error(self->problem, a->goal);
-    const double trusted = self->s->attempts.has_drifted ? 0 : usual;
+    const double trusted = self->s->attempts.has_drifted ? 0 : p2pi_attempt_trusted_error(self, a->goal);
+    const double price = self->s->attempts.has_stepped ? self->s->attempts.calls : p2pi_check_matrix_price(self);
 
     if (a->measure_value <= trusted)
         return P2PI_NO_WAIT;
-    if (self->dim > ALWAYS_TESTED_DIM_MAX && !self->s->attempts.has_stepped) {
-        const bool wants_digits = includes_offset(self) && rounds_are_cheaper(self, a->measure_value / trusted);
-
-        return wants_digits ? P2PI_WAITS_FOR_ROUNDS : P2PI_NO_WAIT;
-    }
     if (self->newton->has_failed && (double)self->facts.hops < self->s->attempts.due_at)
         return P2PI_WAITS_FOR_ROUNDS;
-    self->newton->is_demanded = !rounds_are_cheaper(self, a->measure_value / trusted);
+    self->newton->is_demanded = p2pi_check_always_uses_matrix(self) ||
+                                !p2pi_attempt_rounds_are_cheaper(self, a->measure_value / trusted, price);
     if (!has_time(self, 0))
         warn_of_limit(self);
     return self->newton->is_demanded ? P2PI_WAITS_FOR_ATTEMPT : P2PI_WAITS_FOR_ROUNDS;
@@ -390,8 +395,11 @@ p2pi_attempt_begin_terms(p2pi_judge *self)
         p2pi_attempt_release(self);
         return;
     }
+    const bool is_of_krylov_attempt = self->vi != NULL && *jacobian == NULL;
+
     self->sums.is_newton = true;
-    s->has_stepped |= self->s->request.budget == 0 && self->s->request.walk.stage == P2PI_NO_WALK;
+    s->has_stepped |=
+        self->s->request.budget == 0 && self->s->request.walk.stage == P2PI_NO_WALK && !is_of_krylov_attempt;
     if (self->s->request.budget == 0 || !p2pi_precond_exists(&self->precond))
         return;
     if (*jacobian == NULL)
@@ -598,20 +606,27 @@ p2pi_attempt_conclude(p2pi_judge *self, p2pi_judgement *j)
 }
 
 void
+p2pi_attempt_report_restart(p2pi_judge *self, const char *source, double error)
+{
+    p2pi_check_log(self, self->s->attempts.has_restart ? P2P_LOG_DEBUG : P2P_LOG_NOTICE,
+                   "computed a Newton restart point from the summed %s", source);
+    self->s->attempts.has_restart = true;
+    /* The move determines which entries are snapped, but this point is far more accurate than it suggests. */
+    if (self->vi != NULL)
+        self->vi->move *= error;
+}
+
+void
 p2pi_attempt_note_restart(p2pi_judge *self)
 {
     if (self->newton->error == 0)
         return;
-    p2pi_check_log(self, self->s->attempts.has_restart ? P2P_LOG_DEBUG : P2P_LOG_NOTICE,
-                   "computed a Newton restart point from the summed %s", self->vi != NULL ? "Jacobian" : "Hessian");
-    self->s->attempts.has_restart = true;
+    p2pi_attempt_report_restart(self, self->vi != NULL ? "Jacobian" : "Hessian", self->newton->error);
     if (!isinf(self->newton->error))
         self->s->attempts.has_drifted = self->newton->is_untested;
-    if (self->vi != NULL) {
-        /* The move determines which entries are snapped, but this point is far more accurate than it suggests. */
-        self->vi->move *= self->newton->error;
+    if (self->vi != NULL)
         self->newton->allows_verdict = self->newton->is_conclusive;
-    } else {
+    else {
         self->newton_point.is_set = true;
         self->newton_point.error = self->newton->tested_error;
     }

@@ -62,7 +62,20 @@ void p2pi_attempt_begin_terms(p2pi_judge *self);
 void p2pi_attempt_conclude(p2pi_judge *self, p2pi_judgement *j);
 /** Root only. Call when a restart cycle can begin at the point, which may be the result of an attempt. */
 void p2pi_attempt_note_restart(p2pi_judge *self);
-/** Root only. If `a` meets its goal but could hide a large error, schedule and return what must come first. */
+/** Returns true if the verdict of this variational inequality can rely on an attempt. Otherwise see krylov_attempts.h. */
+bool p2pi_attempt_can_confirm(const p2pi_judge *self);
+/** Root only, if it can. If `a` meets its goal but could hide a large error, schedule and return what must come first. */
 p2pi_verdict_wait p2pi_attempt_schedule_verdict(p2pi_judge *self, const p2pi_assessment *a);
+
+/* ---- for both kinds of attempt, at the root */
+
+/** Returns true if the round limit leaves time for a further point. */
+bool p2pi_attempt_has_time(const p2pi_judge *self);
+/** Returns the measure of a variational inequality that is too small to need an attempt. */
+double p2pi_attempt_trusted_error(const p2pi_judge *self, double goal);
+/** Returns true if the rounds should reduce the measure by this factor in time, and in fewer hops than `price`. */
+bool p2pi_attempt_rounds_are_cheaper(const p2pi_judge *self, double factor, double price);
+/** Announce that a cycle begins at a result, whose error is this share of its move. `source` completes the log's line. */
+void p2pi_attempt_report_restart(p2pi_judge *self, const char *source, double error);
 
 #endif

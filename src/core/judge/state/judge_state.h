@@ -100,6 +100,7 @@ struct p2pi_judge {
     struct p2pi_fallback_point *fallback;
     struct p2pi_convexity_test *convexity; /* NULL unless the application has declared one */
     struct p2pi_newton_attempts *newton;
+    struct p2pi_krylov_attempts *krylov;
     struct p2pi_descent_attempt *descent;
     struct p2pi_stationary_points *stationary;
     struct p2pi_walk_search *walks;

@@ -34,6 +34,14 @@ bytes_of_hop(const p2pi_judge *self)
     return (double)self->round_overhead + (self->facts.has_handed_over ? fmax(bits, (double)self->dim) : bits) / 8;
 }
 
+double
+p2pi_check_hops_of_traffic(const p2pi_judge *self, double more_bytes)
+{
+    const double bytes = VECTORS_OF_CHECK * (double)(self->check_overhead + p2pi_judge_vector_bytes(self));
+
+    return (bytes + more_bytes) / bytes_of_hop(self);
+}
+
 /*
  * Returns the hops until the next check. The delay depends on the cost of a check, expressed in hops of the method:
  * the larger of its communication (a few full vectors) and its computation (a pass over all samples). A strong
@@ -44,11 +52,10 @@ double
 p2pi_check_next_delay(const p2pi_judge *self)
 {
     const double hops = (double)self->facts.hops, batch = (double)self->values->batch;
-    const double bytes = VECTORS_OF_CHECK * (double)(self->check_overhead + p2pi_judge_vector_bytes(self));
     const double of_matrix = p2pi_check_wants_curvature(self) && !(self->flags & P2PI_CHECKS_CYCLES)
                                  ? (double)p2pi_precond_bytes(self->dim, true)
                                  : 0;
-    const double sending = (bytes + of_matrix) / bytes_of_hop(self);
+    const double sending = p2pi_check_hops_of_traffic(self, of_matrix);
     const double gradients =
         isnormal(self->s->evidence.radius) && sending > 1 ? (double)self->dim / COLUMNS_PER_GRADIENT : 0;
     const double computing =

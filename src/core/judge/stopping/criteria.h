@@ -58,6 +58,8 @@ bool p2pi_check_refute_mu(p2pi_judge *self);
 
 /* ---- check_decision.c */
 
+/** Returns the hops of the method that send as much as a check with so many bytes besides its vectors. */
+double p2pi_check_hops_of_traffic(const p2pi_judge *self, double more_bytes);
 /** Returns the hops until the next check. */
 double p2pi_check_next_delay(const p2pi_judge *self);
 /** Clear the history when it no longer predicts progress, because the members, the data or the root have changed. */

@@ -128,7 +128,8 @@ allows_auxiliary(const p2pi_judge *self, uint32_t budget, uint32_t jacobian_byte
 {
     const bool has_tests =
         self->sums.probes != NULL || p2pi_check_sums_all_rows(self) || p2pi_check_allows_walks(self);
-    const bool is_probe = has_tests && budget == 0 && jacobian_bytes == 0;
+    const bool has_krylov_attempts = self->vi != NULL && p2pi_check_may_use(self, P2PI_SECOND_ORDER);
+    const bool is_probe = (has_tests || has_krylov_attempts) && budget == 0 && jacobian_bytes == 0;
     const bool fits = budget <= P2PI_BUDGET_MAX && jacobian_bytes <= p2pi_jacobian_bytes_max(self->dim);
 
     return fits && (is_probe || p2pi_terms_allow_jacobian(self));
