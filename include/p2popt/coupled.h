@@ -71,7 +71,7 @@ typedef struct {
 /**
  * Create one node's part of a coupled problem. Pass the result to p2p_node_new or p2p_swarm_run.
  *
- * By default, the node uses the method admm with a tolerance of 1e-6 on the relative residuals, which do not bound
+ * By default, the node uses the method admm and stops on relative residuals (p2popt-coupled(7)), which do not bound
  * the error. Events, reports, p2p_node_copy_iterate and p2p_node_solution return the node's local x as `dim` doubles,
  * and reports also contain the prices (Lagrange multipliers) of the budgets. An infeasible budget makes all nodes
  * fail with P2P_EDIVERGED.

@@ -206,8 +206,8 @@ def solve_coupled(
         problems: the part of each node, in rank order.
         start: for a warm start, the results of an earlier run with the same sizes, units and graph.
         transport: as for `fit`.
-        settings: settings of p2popt-swarm(5), with "_" for "-". The default method is admm. Unless `rounds` is given,
-            the tolerance is 1e-6. A run that misses its tolerance issues a ToleranceWarning.
+        settings: settings of p2popt-swarm(5), with "_" for "-". The default method is admm.
+            A run that misses its tolerance issues a ToleranceWarning.
 
     Raises:
         InvalidArgument: a size, a copy or a setting is invalid.

@@ -35,6 +35,40 @@ def test_the_defaults_meet_a_budget_and_leave_a_large_one_unused():
     assert solve_coupled([consumer(9)])[0].x == pytest.approx(4, rel=1e-5)
 
 
+def flat_costs(curvature, has_copies, noise=0):
+    """Return three nodes whose costs have one flat direction, and the solution of the first."""
+    rng = np.random.default_rng(2)
+    basis = np.linalg.qr(rng.normal(size=(4, 4)))[0]
+    hessian, wishes = basis * [curvature, 0.3, 0.6, 1] @ basis.T, 3 * rng.normal(size=(3, 4))
+
+    def node(rank):
+        def solve(w, t):
+            x = np.linalg.solve(hessian + np.diag(w), hessian @ wishes[rank] + w * t)
+            return x * (1 + noise * np.sin(1e15 * x))
+
+        if has_copies:
+            return CoupledProblem(4, solve, shared=4, copies=[(k, rank - 1, k) for k in range(4) if rank > 0])
+        return CoupledProblem(4, solve, share=np.ones(4), equalities=4)
+
+    return [node(rank) for rank in range(3)], wishes.mean(0) if has_copies else 1 + wishes[0] - wishes.mean(0)
+
+
+@pytest.mark.filterwarnings("ignore::p2popt.ToleranceWarning")
+@pytest.mark.parametrize("curvature, has_copies", [(1e-6, False), (1e-8, False), (1e-8, True)])
+def test_a_flat_cost_hides_no_error(curvature, has_copies):
+    nodes, exact = flat_costs(curvature, has_copies)
+    result = solve_coupled(nodes, rounds=2500)[0]
+    assert (result.verdict.outcome == "converged") == np.allclose(result.x, exact, atol=1e-2) == (curvature > 1e-7)
+
+
+@pytest.mark.parametrize("has_copies", [False, True])
+def test_the_errors_of_a_solver_are_no_flat_cost(has_copies):
+    nodes, exact = flat_costs(0.1, has_copies, noise=3e-8)
+    result = solve_coupled(nodes, rounds=1000)[0]
+    assert result.verdict.outcome == "converged" and result.verdict.optimality > 1e-9
+    assert np.allclose(result.x, exact, atol=1e-5)
+
+
 def test_gradients_with_bounds_and_private_entries():
     """Each node has a budget, a common value, and private entries whose number differs."""
     rng, nodes, parts = np.random.default_rng(1), [], []

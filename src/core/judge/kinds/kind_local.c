@@ -19,6 +19,17 @@ note_round(p2pi_judge *self, const p2pi_round_outcome *round)
 {
     p2pi_check_watch_iterate(self, round);
     self->local.residual = fmax(self->local.residual, round->of_own.bound);
+    self->local.path += p2p_vec_distance(round->own, p2p_view_of(self->local.last));
+    p2p_vec_copy(self->local.last, round->own);
+}
+
+/* Under noise, x goes back and forth between two copies, whereas a force moves it on, however faint it is. */
+static bool
+moves_on(const p2pi_judge *self, p2p_view x)
+{
+    const double move = p2p_vec_distance(x, p2p_view_of(self->local.x));
+
+    return move > fmax(self->local.path / 2, P2PI_ROUNDING_STEP * p2p_vec_norm2(x));
 }
 
 static bool
@@ -26,6 +37,8 @@ copy_iterate(p2pi_judge *self, const p2pi_round_outcome *round)
 {
     const p2p_view units = round->of_own.budget_units;
 
+    self->local.is_moving = moves_on(self, round->own);
+    self->local.path = 0;
     p2p_vec_copy(self->sum, round->x);
     p2p_vec_copy(self->local.x, round->own);
     self->local.residual = round->of_own.bound;
@@ -51,6 +64,7 @@ evaluate(p2pi_judge *self, bool has_copy, bool *counts)
     if (has_copy) {
         self->s->evidence = p2pi_local_evidence(self->problem, self->point.data, self->local.x.data,
                                                 self->local.residual, self->local.work, self->sum);
+        self->s->evidence.moving = self->local.is_moving;
         p2pi_local_find_changes(self->problem, self->point.data, self->local.x.data, self->local.least,
                                 self->local.work, self->local.budgets);
         return P2P_OK;

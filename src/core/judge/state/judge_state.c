@@ -194,6 +194,8 @@ allocate_memory(p2pi_judge *self)
         const size_t budgets = p2p_local_table(self->problem)->budgets;
 
         self->local.work = p2pi_arena_array(self->arena, P2PI_LOCAL_WORK * self->local.x.dim, sizeof(double));
+        self->local.last =
+            (p2p_vec){ p2pi_arena_array(self->arena, self->local.x.dim, sizeof(double)), self->local.x.dim, P2P_F64 };
         self->local.prices =
             (p2p_vec){ p2pi_arena_array(self->arena, budgets + 1, sizeof(double)), budgets, P2P_F64 };
         self->local.units = p2pi_arena_array(self->arena, budgets + 1, sizeof *self->local.units);
@@ -272,6 +274,7 @@ p2pi_check_state_new(const p2pi_judge_setting *setting)
                           .met_for = NAN };
     self->local.x = (p2p_vec){ NULL, local != NULL ? local->dim : 0, P2P_F64 };
     self->local.residual = INFINITY;
+    self->local.is_moving = true;
     if (local == NULL && !p2pi_check_is_final(self) && needs_start(problem))
         self->start = shape;
     if (!allocate_memory(self) || !allocate_precond(self))

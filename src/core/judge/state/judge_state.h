@@ -131,6 +131,9 @@ struct p2pi_judge {
     struct {
         p2p_vec x;       /* per-node variables, copied with the iterate; empty unless the problem is coupled */
         double residual; /* largest residual since that copy */
+        p2p_vec last;    /* the variables of the latest round */
+        double path;     /* the length of their steps since that copy */
+        bool is_moving;  /* they went on in one direction before it */
         p2p_vec prices;  /* the reported ones, copied with x */
         p2pi_budget_sums *budgets; /* one for each price: the terms of the copy, and then their sums */
         p2pi_budget_floors least;  /* from p2p_conclusion */
