@@ -83,6 +83,14 @@ def test_noise_is_no_flat_direction(dim, noise):
     assert_solved(valley, valley.solve(noise, rounds=3000, **feasible), 1e-4)
 
 
+def test_the_jacobian_may_vanish_at_the_solution():
+    rng = np.random.default_rng(0)
+    solution, pulls = rng.normal(size=8) / 4, rng.normal(size=(3, 8))
+    operators = [lambda x, pull=pull: (x - solution) ** 3 + pull for pull in pulls - pulls.mean(0)]
+    result = p2popt.solve_vi(operators, np.zeros(8), set="ball:r=2", rounds=3000)
+    assert result.success and np.allclose(result.x, solution, atol=1e-4)
+
+
 def test_a_solution_need_not_be_unique():
     valley = Valley(8, [0, 0])
     result = valley.solve(set=valley.ball(), rounds=1000)

@@ -81,6 +81,8 @@ p2p_status p2pi_residual_probe(p2p_problem *problem, p2p_view x, bool for_entrie
 void p2pi_residual_add(const p2p_problem *problem, p2p_view at_x, p2p_view at_probe, p2pi_block_sums *sums);
 /** Raise the scales to those of one node, from its gradients at x and at the probe for the entries. */
 void p2pi_residual_raise(p2p_view at_x, p2p_view at_probe, p2pi_entry_scale *scales);
+/** Returns the r of a block that one rounding error of each F_i causes. */
+double p2pi_residual_rounding(const p2p_problem *problem, size_t block, const p2pi_block_sums *sums, double weight);
 /** Get the step X / G of each entry. A block that is 0 or has no slope takes the least step of the others. */
 void p2pi_residual_steps(const p2p_problem *problem, p2p_view x, const p2pi_block_sums *sums, double weight,
                          double *steps);

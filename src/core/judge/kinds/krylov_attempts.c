@@ -12,6 +12,8 @@
 enum { USUAL_STEPS = 3, USUAL_PRODUCTS_MAX = 64 };
 /* It may take so many times as long as that, or as the run before it. */
 enum { USUAL_DURATIONS_MAX = 4, HOPS_PER_HOP_SPENT = 3 };
+/* The residual of a block is typically this factor below the backward error of its worst entry. */
+enum { BLOCK_MARGIN = 4 };
 /* An inconclusive result replaces the iterates only if it has divided the residual by this. */
 enum { GAIN_MIN = 4 };
 /* If the measure is so many times its goal, noise is not what will be left once the goal is met. */
@@ -70,13 +72,19 @@ price_of_attempt(const p2pi_judge *self)
     return usual_points(self) * fmax(hops_of_point(self), p2pi_check_hops_of_traffic(self, 0));
 }
 
-/* The backward error has already discounted an offset. */
+/*
+ * Unlike the residual, the backward error tests each entry, and has already discounted an offset. If the operators of the
+ * nodes cancel, their sum can be too coarse to show any noise. Test: test_the_jacobian_may_vanish_at_the_solution.
+ */
 static double
-trusted_error(p2pi_judge *self, double goal)
+trusted_error(p2pi_judge *self, const p2pi_assessment *a)
 {
-    const double usual = p2pi_attempt_trusted_error(self, goal);
+    const double usual = p2pi_attempt_trusted_error(self, a->goal);
 
-    return p2pi_set_is_preconditionable(self->problem) ? usual : usual * p2pi_check_span_share(self, usual);
+    if (p2pi_set_is_preconditionable(self->problem))
+        return usual;
+    return fmax(usual / BLOCK_MARGIN * p2pi_check_span_share(self, usual),
+                p2pi_residual_rounding(self->problem, a->found.block, self->sums.blocks, self->s->evidence.weight));
 }
 
 static void
@@ -114,7 +122,7 @@ p2pi_krylov_schedule_verdict(p2pi_judge *self, const p2pi_assessment *a)
     krylov->allows_verdict &= a->found.measure_value <= NOISE_OVER_GOAL_MAX * a->goal;
     if (!p2pi_check_may_use(self, P2PI_SECOND_ORDER) || krylov->allows_verdict || p2pi_check_was_accepted(self))
         return P2PI_NO_WAIT;
-    const double trusted = trusted_error(self, a->goal);
+    const double trusted = trusted_error(self, a);
 
     if (p2pi_meets_goal(a) && a->measure_value <= trusted)
         return P2PI_NO_WAIT;

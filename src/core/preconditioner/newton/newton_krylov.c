@@ -22,11 +22,13 @@ enum { PRODUCTS_MAX = 256, BASIS_ENTRIES_MAX = 1 << 24, PRODUCTS_MIN = 8 };
 /* A step aims at this share of |N|. */
 static const double FORCING = 1e-4;
 /* The steps have converged if |N| is within so many rounding errors of x. */
-enum { ROUNDINGS = 8 };
+enum { ROUNDINGS = 2 };
 /* A step is a setback unless it divides |N| by this. So many may occur until the least |N| has fallen as much. */
 enum { PROGRESS = 2, SETBACKS_MAX = 10 };
 /* A difference that crosses a kink is divided by this, down to so many rounding errors of x. */
 enum { SHORTENING = 8, DIFFERENCE_ROUNDINGS_MIN = 1000 };
+/* If short steps gain nothing above the noise, all later differences are divided by this. */
+enum { REFINEMENT = 64 };
 /* |N| is noise if it is at most this multiple of the second differences at so many scales. A kink spoils only one. */
 enum { NOISE_MARGIN = 2, NOISE_SCALES = 2 };
 
@@ -42,7 +44,7 @@ struct p2pi_newton_krylov {
     double step;                   /* and of the latest step */
     double first, least, residual; /* |N| at first, at its lowest, and now */
     unsigned setbacks, noise_probes;
-    bool is_conclusive;
+    bool is_refined, is_conclusive;
     double *t, *prox_steps;
     double *z, *y, *f;        /* the latest iterate, its prox, and F there */
     double *probe, *opposite; /* P(z + h v), and P(z - h v) or a second difference */
@@ -110,6 +112,12 @@ usual_difference(const p2pi_newton_krylov *self)
     return self->span * pow(rounding_error(self) / self->span, 0.25);
 }
 
+static double
+longest_difference(const p2pi_newton_krylov *self)
+{
+    return usual_difference(self) / (self->is_refined ? REFINEMENT : 1);
+}
+
 /* Set `out` to P(z + h v), where only v is in the scaled variables. Returns false if the prox has no result. */
 static bool
 place(const p2pi_newton_krylov *self, double h, const double *v, double *out)
@@ -150,7 +158,7 @@ place_probe(p2pi_newton_krylov *self)
     const double *v = p2pi_gmres_direction(&self->gmres);
 
     self->stage = AT_PROBE;
-    self->difference = usual_difference(self);
+    self->difference = longest_difference(self);
     while (place(self, self->difference, v, self->probe) && place(self, -self->difference, v, self->opposite)) {
         if (self->difference <= DIFFERENCE_ROUNDINGS_MIN * rounding_error(self) || !crosses_kink(self))
             return true;
@@ -174,11 +182,15 @@ stretch_force(p2pi_newton_krylov *self)
     return place(self, 0, self->t, self->y);
 }
 
-/* Move z by this scaled step, but by no more than the size of x. Returns false if there is no next point. */
+/*
+ * Move z by this scaled step. Refined differences have more noise, and serve only errors that are shorter than the usual
+ * ones. Returns false if there is no next point.
+ */
 static bool
 take_step(p2pi_newton_krylov *self, const double *step)
 {
-    const double length = p2p_vec_norm2(view(self->work.dim, step)), share = fmin(self->size / length, 1);
+    const double radius = self->is_refined ? usual_difference(self) : self->size;
+    const double length = p2p_vec_norm2(view(self->work.dim, step)), share = fmin(radius / length, 1);
 
     self->stage = AT_ITERATE;
     self->step = share * length;
@@ -234,7 +246,7 @@ note_residual(p2pi_newton_krylov *self, double residual)
     if (residual < PROGRESS * self->least)
         p2p_vec_copy(vec(self->work.dim, self->best), view(self->work.dim, self->y));
     self->least = fmin(self->least, residual);
-    return self->setbacks <= SETBACKS_MAX && !(is_setback && self->step <= usual_difference(self));
+    return self->setbacks <= SETBACKS_MAX && !(is_setback && self->step <= longest_difference(self));
 }
 
 static bool
@@ -282,6 +294,17 @@ take_probe(p2pi_newton_krylov *self, p2p_view f)
     return take_step(self, self->scratch);
 }
 
+/* The truncation error may have stopped the steps. Test: test_the_jacobian_may_vanish_at_the_solution. */
+static bool
+refine(p2pi_newton_krylov *self)
+{
+    if (self->is_refined || self->setbacks > SETBACKS_MAX)
+        return false;
+    self->is_refined = true;
+    self->noise_probes = 0;
+    return place_probe(self);
+}
+
 static bool
 take_noise_probe(p2pi_newton_krylov *self, p2p_view f)
 {
@@ -290,7 +313,7 @@ take_noise_probe(p2pi_newton_krylov *self, p2p_view f)
 
     p2p_vec_axpy(bend, weight * self->difference, view(f.dim, quotient_of(self, f)));
     if (self->noise_probes % STENCIL_POINTS == 0 && self->least > NOISE_MARGIN * p2pi_length(bend))
-        return false;
+        return refine(self);
     self->is_conclusive = self->noise_probes == NOISE_SCALES * STENCIL_POINTS;
     return !self->is_conclusive && place_noise_probe(self);
 }
