@@ -66,8 +66,8 @@ def test_a_large_problem_hides_no_flat_direction(bounds):
 
 
 def test_a_flat_direction_is_followed_along_a_weakly_active_ball():
-    valley = Valley(9, [3e-11, 4e-11])
-    assert_solved(valley, valley.solve(lambda x: -1e-11 * valley.solution, set=valley.ball(1)), 1e-2)
+    valley = Valley(9, [1e-8, 2e-8])
+    assert_solved(valley, valley.solve(lambda x: -1e-8 * valley.solution, set=valley.ball(1)))
 
 
 def test_a_slow_problem_in_a_ball_needs_few_rounds():

@@ -61,12 +61,13 @@ def test_a_flat_cost_hides_no_error(curvature, has_copies):
     assert (result.verdict.outcome == "converged") == np.allclose(result.x, exact, atol=1e-2) == (curvature > 1e-7)
 
 
+@pytest.mark.parametrize("noise", [3e-8, 2e-7])
 @pytest.mark.parametrize("has_copies", [False, True])
-def test_the_errors_of_a_solver_are_no_flat_cost(has_copies):
-    nodes, exact = flat_costs(0.1, has_copies, noise=3e-8)
+def test_the_errors_of_a_solver_are_no_flat_cost(has_copies, noise):
+    nodes, exact = flat_costs(0.1, has_copies, noise)
     result = solve_coupled(nodes, rounds=1000)[0]
     assert result.verdict.outcome == "converged" and result.verdict.optimality > 1e-9
-    assert np.allclose(result.x, exact, atol=1e-5)
+    assert np.allclose(result.x, exact, atol=1e-4)
 
 
 def test_gradients_with_bounds_and_private_entries():

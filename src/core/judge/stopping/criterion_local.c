@@ -12,6 +12,8 @@
 static const double SOLVER_ERROR = 1e-8;
 /* As in a minimisation. Further digits come slowly, because the penalties have then stopped adapting. */
 static const double TRUSTED_RESIDUAL = 1e-9;
+/* Noise makes the residual vary by this factor. Chosen empirically. */
+enum { NOISE_RANGE = 10 };
 
 /*
  * Infeasible budgets end the run with an error. If nodes are absent, their shares may restore feasibility when they
@@ -45,16 +47,23 @@ bound_with(const p2pi_judge *self, double error)
 }
 
 /*
- * The error can exceed the residual by the condition number. The tolerance auto therefore waits for `trusted`, unless
- * the residual has stopped falling and no node moves on, which shows the noise of the solvers.
- * Test: test_a_flat_cost_hides_no_error.
+ * Returns the residual that ends a run with the tolerance auto. The error can exceed it by the condition number, so
+ * `goal` suffices only at the noise of the solvers, where the residual hardly falls and no node moves on. That noise can
+ * have grown beyond the goal during the wait.
+ * Tests: test_a_flat_cost_hides_no_error, test_the_errors_of_a_solver_are_no_flat_cost.
  */
-static bool
-may_hide_error(const p2pi_judge *self, double residual, double trusted)
+static double
+automatic_goal(const p2pi_judge *self, double goal)
 {
-    const bool is_at_noise = self->s->history.since > 0 && self->s->evidence.moving == 0;
+    const p2pi_check_history *history = &self->s->history;
 
-    return residual > trusted && !is_at_noise && !p2pi_check_was_accepted(self);
+    if (p2pi_check_was_accepted(self))
+        return goal;
+    if (self->s->evidence.moving > 0 || !(history->goal_ratio[1] > 0))
+        return TRUSTED_RESIDUAL;
+    if (p2pi_check_has_stalled(history))
+        return NOISE_RANGE * goal;
+    return history->goal_ratio[1] < NOISE_RANGE * history->goal_ratio[0] ? goal : TRUSTED_RESIDUAL;
 }
 
 /*
@@ -67,13 +76,13 @@ p2pi_assess_local(p2pi_judge *self, p2pi_assessment *a)
 {
     p2pi_bound b = bound_with(self, p2pi_least_span(1));
     const double goal = p2pi_check_tolerance_or(self, b.goal);
-    const double trusted = p2pi_check_tolerance_or(self, TRUSTED_RESIDUAL);
 
-    p2pi_check_note_progress(self, b.error, trusted);
+    p2pi_check_note_progress(self, b.error, p2pi_check_tolerance_or(self, TRUSTED_RESIDUAL));
     if (b.error > goal && p2pi_check_makes_no_progress(self))
         b = bound_with(self, SOLVER_ERROR);
-    a->measure_value = b.error <= goal && may_hide_error(self, b.error, trusted) ? NAN : b.error;
-    a->goal = goal;
+    b.goal = automatic_goal(self, b.goal);
+    a->measure_value = b.error;
+    a->goal = p2pi_check_tolerance_or(self, b.goal);
     a->found = (p2pi_findings){ .measure_value = b.error,
                                 .goal = b.goal,
                                 .duality_gap = NAN,
