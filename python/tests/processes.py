@@ -1,5 +1,6 @@
 """Runs a function as the nodes of a swarm, in forked processes over TCP."""
 
+import atexit
 import contextlib
 import multiprocessing
 import pickle
@@ -11,6 +12,7 @@ import p2popt
 
 PATIENCE = 120  # seconds after which a test counts as hung
 context = multiprocessing.get_context("fork")
+reserved = []  # the sockets that hold the latest free ports
 
 
 def wait_until(condition):
@@ -20,10 +22,23 @@ def wait_until(condition):
         time.sleep(0.02)
 
 
+@atexit.register
+def release_ports(keep=0):
+    while len(reserved) > keep:
+        reserved.pop(0).close()
+
+
 def free_ports(count):
-    """Return distinct unused ports. All sockets stay open until the last port has been chosen."""
-    with contextlib.ExitStack() as stack:
-        return [stack.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1] for _ in range(count)]
+    """Return distinct ports that are unused on all addresses, because some nodes listen on all.
+
+    They stay bound, so the system gives them to no other socket. A node can still listen there, with SO_REUSEADDR.
+    """
+    release_ports(keep=16)
+    for _ in range(count):
+        reserved.append(socket.socket())
+        reserved[-1].setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        reserved[-1].bind(("", 0))
+    return [holder.getsockname()[1] for holder in reserved[-count:]]
 
 
 def local_swarm(nodes, **settings):

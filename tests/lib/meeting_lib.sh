@@ -7,7 +7,7 @@ pooled_fit() { SITES=$1 python3 "$SRCDIR/tests/swarm/sites/pooled_fit.py" "$2" "
 # Each suite has its own loopback address. Another suite could otherwise take the port of a site that restarts.
 loopback=127.254.$(($$ / 256 % 256)).$(($$ % 256))
 here="--host $loopback"
-free_port() { python3 -c 'import socket; print(socket.create_server(("127.0.0.1", 0)).getsockname()[1])'; }
+free_port() { python3 -c 'import socket; s = socket.socket(); s.bind(("", 0)); print(s.getsockname()[1])'; }
 
 # Print the end of each log, and fail. Use it as `STEP || show_logs`.
 show_logs() {

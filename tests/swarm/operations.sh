@@ -6,7 +6,7 @@
 # unknown. If it is empty, a look-up creates the file "pending" and hangs.
 cc -shared -fPIC -o resolver.so "$SRCDIR/tests/swarm/fake_resolver.c" -ldl || exit 99
 export ASAN_OPTIONS="${ASAN_OPTIONS-}:verify_asan_link_order=0"
-free_port() { python3 -c 'import socket; print(socket.create_server(("127.0.0.1", 0)).getsockname()[1])'; }
+free_port() { python3 -c 'import socket; s = socket.socket(); s.bind(("", 0)); print(s.getsockname()[1])'; }
 
 # scene OPTION...: end any nodes of the last test, and create a swarm on local sockets in a new folder.
 scene() {
