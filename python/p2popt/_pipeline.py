@@ -9,7 +9,7 @@ import warnings
 from typing import Any
 
 import numpy as np
-from scipy import sparse, special
+from scipy import sparse, stats
 from sklearn.compose import ColumnTransformer, TransformedTargetRegressor
 from sklearn.impute import SimpleImputer
 from sklearn.linear_model import LinearRegression, LogisticRegression, PoissonRegressor, SGDClassifier
@@ -145,7 +145,8 @@ def _linear(network: Network, W: np.ndarray, b: np.ndarray) -> Any:
         return estimator
     estimator = PoissonRegressor() if network.response == "count" else LinearRegression()
     if network.response == "probability":
-        estimator = TransformedTargetRegressor(estimator, func=special.logit, inverse_func=special.expit)
+        # To pickle SciPy's logit, Python searches all loaded modules, and a lazy one such as transformers can raise.
+        estimator = TransformedTargetRegressor(estimator, func=stats.logistic.ppf, inverse_func=stats.logistic.cdf)
     inner = getattr(_fitted(estimator, W.shape[1], None), "regressor_", estimator)
     inner.coef_, inner.intercept_ = W[0], b[0]
     return estimator
